@@ -1,7 +1,5 @@
 """The front end of ``confman-tui status``. It stands apart from `headless`, whose imports take longer than a status."""
 
-from __future__ import annotations
-
 import os
 import sys
 from functools import partial

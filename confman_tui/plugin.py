@@ -4,8 +4,6 @@ A plug-in builds requests and parses responses, and sends nothing itself. A meth
 ``response = yield Request(...)``.
 """
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections.abc import Generator, Mapping, Sequence
 from dataclasses import KW_ONLY, dataclass, field

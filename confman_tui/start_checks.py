@@ -1,7 +1,5 @@
 """Checks a command's settings against this machine and the features, before any cluster is touched."""
 
-from __future__ import annotations
-
 from confman_tui.core import errors
 from confman_tui.core.machine.local_limits import check_can_start_threads
 from confman_tui.feature import features

@@ -3,8 +3,6 @@
 Linters first, since they take seconds, then the tests. The first check that fails ends it with its exit code.
 """
 
-from __future__ import annotations
-
 import argparse
 import shlex
 import subprocess

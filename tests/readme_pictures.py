@@ -6,8 +6,6 @@ pressed, and the program's own screenshot key saves what is on its screen. The a
 and the report is shown by the Chromium on the PATH.
 """
 
-from __future__ import annotations
-
 import base64
 import sys
 import tempfile

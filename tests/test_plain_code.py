@@ -94,3 +94,11 @@ def test_unsupervised_background_work_is_found(code):
 @pytest.mark.parametrize("code", ["start_task(work())", "tasks.create_task(work())", "thread: threading.Thread"])
 def test_supervised_background_work_is_allowed(code):
     assert problems_in(code) == []
+
+
+def test_names_for_the_type_checker_need_annotations_as_text():
+    code = "from typing import TYPE_CHECKING\n"
+    ((line, message),) = problems_in(code)
+    assert line == 1
+    assert "__future__" in message
+    assert problems_in(f"from __future__ import annotations\n{code}") == []

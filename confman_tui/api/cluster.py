@@ -1,8 +1,6 @@
 """The caller's side of the API. A child process (the command process) runs all commands: Locust, gevent and the signal
 handlers need their own interpreter and main thread, and the caller's computing would distort latencies."""
 
-from __future__ import annotations
-
 import io
 import os
 import subprocess

@@ -4,8 +4,6 @@ It does not use the kernel's parent-death signal, which would leave faults and k
 caller dies, it stops the command in progress as SIGTERM does on the command line, and ends.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import queue

@@ -1,7 +1,5 @@
 """Runs the Python API's commands with the command line's own parser and headless front end."""
 
-from __future__ import annotations
-
 import io
 import math
 import os

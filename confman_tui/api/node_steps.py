@@ -1,7 +1,5 @@
 """A test's own steps on a cluster: asking for the leader, and killing, pausing and restarting one node."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Coroutine
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Messages between a Python API caller and the subprocess that runs its commands. Only these pipes carry secrets."""
 
-from __future__ import annotations
-
 import os
 from typing import Any
 

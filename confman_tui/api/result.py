@@ -1,7 +1,5 @@
 """Typed access to the JSON documents of a command."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """The finding on alarms that blocked writes during a run."""
 
-from __future__ import annotations
-
 from confman_tui.cluster.health.findings.health_finding import HealthFinding, Problem, Severity
 from confman_tui.cluster.health.record import HealthRecord
 from confman_tui.findings.finding import Finding, FindingStatus

@@ -1,7 +1,5 @@
 """Checks the longest time that a load user went without a successful request. Only warns, unless a threshold is set."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import NamedTuple, Protocol
 

@@ -1,8 +1,6 @@
 """The warning of a run or watch on what will stop the cluster unless somebody acts: a database that is nearly full, and
 a certificate that expires."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from confman_tui.checks.alarms import is_blocking_alarm

@@ -10,8 +10,6 @@ The final value is wrong only if a majority of the nodes is. A counter has *dive
 they have caught up. `confman_tui.session.running.read_back.counter_reads` reads the nodes.
 """
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Mapping
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Checks that no node of a demo or launched cluster has ended by itself, or has crashed in its shutdown."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 

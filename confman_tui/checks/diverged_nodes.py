@@ -1,7 +1,5 @@
 """What a run's checks say about each node's own copy of the data. The health monitor is told after each run."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from confman_tui.checks.claim import ClaimDiverged

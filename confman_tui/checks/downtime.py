@@ -1,7 +1,5 @@
 """The finding on write downtime. It only warns; a run fails on downtime only if the user has set a threshold."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from confman_tui.clients.shown_names import NodeNames

@@ -1,7 +1,5 @@
 """Checks the end state of a run: it fails if it ends during write downtime, and warns of an unhealthy member."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 
@@ -21,13 +19,7 @@ from confman_tui.core.text.numbers import in_brackets, name_list
 from confman_tui.faults.statements import DownAgain, FaultNotUndone, WritesDidNotResume
 from confman_tui.findings.advice import Advice, AdviceContext
 from confman_tui.findings.finding import Finding, FindingStatus
-from confman_tui.findings.statement import (
-    AT_RUN_END,
-    NodeCondition,
-    SavedStatement,
-    Statement,
-    without_repetitions,
-)
+from confman_tui.findings.statement import AT_RUN_END, NodeCondition, SavedStatement, Statement, without_repetitions
 
 CHECK = "end state"
 NODES_CHECK = "nodes"

@@ -3,8 +3,6 @@
 Any such failure is a warning. The run fails if they are over a tenth of its reads or of its writes, and at least five.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from math import inf

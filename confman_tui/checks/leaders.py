@@ -9,8 +9,6 @@ begun anew in between, as after a restore. They then count only if the later lea
 claim, and no node's term has fallen.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import combinations
 from math import inf

@@ -1,7 +1,5 @@
 """Checks that a register history from a Jepsen-style file is linearizable."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from confman_tui.checks.reads.evidence import Anomaly, anomaly_text, explain_violation, violation_evidence

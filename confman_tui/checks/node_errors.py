@@ -1,7 +1,5 @@
 """The warning of a run or watch on the nodes that kept logging the same error."""
 
-from __future__ import annotations
-
 from confman_tui.clients.shown_names import NodeNames
 from confman_tui.cluster.health.findings.of_members import ErrorRepeats, repeated_error_text
 from confman_tui.cluster.health.record import HealthRecord

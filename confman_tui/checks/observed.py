@@ -3,8 +3,6 @@
 An election or an outage in that time may have been missed. So the result says how long it was, and is no plain pass.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from math import inf
 from typing import NamedTuple

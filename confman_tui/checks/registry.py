@@ -1,7 +1,5 @@
 """The correctness checks that are applied to every run's history of operations."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from confman_tui.checks.counters import check_counters

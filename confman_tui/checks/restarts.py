@@ -1,7 +1,5 @@
 """The findings on a restart of the whole cluster: that it disturbed a run or a watch, and what became of our keys."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from confman_tui.clients.shown_names import NodeNames

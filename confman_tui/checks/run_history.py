@@ -1,8 +1,6 @@
 """`RunHistory`: everything that a check may look at, the same after a run and when it is checked again offline. The
 functions describe the faults that were injected near a point in time, for a check's evidence."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 

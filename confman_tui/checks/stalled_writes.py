@@ -1,8 +1,6 @@
 """Finds the writes that an election left stalled long after other writes succeeded again. A follower keeps forwarded
 writes waiting for the dead leader: 7 s on etcd, while the new leader serves after 1 or 2 s. No I/O."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from dataclasses import replace
 

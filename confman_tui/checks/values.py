@@ -5,8 +5,6 @@ acknowledged or indeterminate write to the same key explains a value, however ol
 matter, and so is a missing key.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from confman_tui.checks.examples.clues import responded_at

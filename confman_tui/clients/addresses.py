@@ -1,8 +1,6 @@
 """Parses and normalises node addresses. A node is identified by its base URL, such as ``http://127.0.0.1:6100``:
 lower-case host (IPv6 in brackets), explicit port, no trailing slash."""
 
-from __future__ import annotations
-
 import ipaddress
 import re
 import socket

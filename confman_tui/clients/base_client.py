@@ -1,7 +1,5 @@
 """Sends any request of a system to a node, reads streams and listings, and turns failures into `ClusterError`."""
 
-from __future__ import annotations
-
 import ssl
 from collections.abc import AsyncGenerator, Callable, Iterator, Mapping, Sequence
 from contextlib import aclosing, asynccontextmanager, contextmanager
@@ -10,11 +8,7 @@ from typing import Any, Self
 import httpx
 
 from confman_tui.clients import bounds
-from confman_tui.clients.errors import (
-    OversizedError,
-    UnknownSystemError,
-    UnreachableError,
-)
+from confman_tui.clients.errors import OversizedError, UnknownSystemError, UnreachableError
 from confman_tui.clients.exchange import OpenResponse, RequestSender
 from confman_tui.clients.http_failures import classify
 from confman_tui.clients.node_names import short_names
@@ -25,14 +19,7 @@ from confman_tui.core.errors import ClusterError
 from confman_tui.core.text.untrusted import printable_line
 from confman_tui.plugin import Response
 from confman_tui.systems import CONFMANS_ACCESS, SYSTEMS
-from confman_tui.systems.interface import (
-    Access,
-    Account,
-    HttpRequest,
-    Listing,
-    Meaning,
-    System,
-)
+from confman_tui.systems.interface import Access, Account, HttpRequest, Listing, Meaning, System
 from confman_tui.systems.plugins.adapter import PluginSystem
 
 

@@ -1,8 +1,6 @@
 """Limits on the size and duration of nodes' responses, which are not trusted. The connection of an oversized response
 is closed. Nothing is decompressed: a few compressed KB can expand to gigabytes."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from confman_tui.core.sizes import GB, KB, MB

@@ -1,7 +1,5 @@
 """The asyncio client for a cluster's namespaces, keys, status and members. `systems` builds its requests."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncGenerator, Callable, Sequence
 from contextlib import aclosing, suppress

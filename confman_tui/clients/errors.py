@@ -1,7 +1,5 @@
 """The errors of requests to a cluster, and the outcome of a single write."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Sends one request to a node and reads its response, within limits on size, time and redirects."""
 
-from __future__ import annotations
-
 import asyncio
 import ssl
 from collections import defaultdict

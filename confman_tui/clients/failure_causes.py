@@ -1,7 +1,5 @@
 """Why requests fail, and what the nodes replied to them."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from enum import StrEnum
 

@@ -1,7 +1,5 @@
 """Classifies httpx's exceptions for polls, probes and seeding (the load has `load.transport.failures`)."""
 
-from __future__ import annotations
-
 import socket
 import ssl
 from http import HTTPStatus

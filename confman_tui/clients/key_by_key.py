@@ -1,7 +1,5 @@
 """The client for plug-in systems, which reads and deletes key by key because they have no prefix operations."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 from collections import defaultdict

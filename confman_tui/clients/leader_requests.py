@@ -1,7 +1,5 @@
 """Sends many requests to the leader with bounded concurrency, retrying across elections until the user stops."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Iterable
 from typing import Any, Concatenate

@@ -3,8 +3,6 @@
 Each node is polled several times a second during a run, and a poll's CPU time shows in a fast reader's p99.
 """
 
-from __future__ import annotations
-
 import asyncio
 import ssl
 from collections import deque

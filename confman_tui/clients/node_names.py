@@ -1,7 +1,5 @@
 """Short names of nodes for the user, and the table of the names that nodes use for each other."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from confman_tui.clients.addresses import host_of, port_of

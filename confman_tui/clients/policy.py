@@ -10,8 +10,6 @@ It is never sent again after a timeout or a broken connection. That is left to c
 (`confman_tui.clients.leader_requests`), as is repeating a throttled request (`confman_tui.clients.throttle`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import replace
 from enum import Enum, auto

@@ -4,8 +4,6 @@ httpcore asks each new or idle connection about its socket. After a reset, such 
 to give, and anyio raises AttributeError where the request should fail as a network error.
 """
 
-from __future__ import annotations
-
 import ssl
 from collections.abc import Iterable
 from typing import Any, Final

@@ -4,8 +4,6 @@ The repeated request uses the configured node's URL and the original path, never
 Confman leaves the path unescaped). So even a misread target can't lead anywhere else.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping, Sequence
 from types import MappingProxyType

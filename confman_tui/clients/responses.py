@@ -1,7 +1,5 @@
 """A node's response, and the error to raise for an unexpected response."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from confman_tui.clients.errors import (

@@ -3,8 +3,6 @@
 Code that words a sentence takes the node as data, and calls a `NodeNames` for its name. Only a text that exists before
 it is shown goes through `NodeNames.in_quoted_text`."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping
 from functools import cached_property

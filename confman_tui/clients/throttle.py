@@ -1,7 +1,5 @@
 """Slows down the program's own requests to a node that throttles them. The load is never slowed down. No I/O."""
 
-from __future__ import annotations
-
 import time
 from email.utils import parsedate_to_datetime
 from enum import Enum, auto

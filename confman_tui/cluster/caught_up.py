@@ -1,8 +1,6 @@
 """Decides which nodes have caught up, why others have not, and how long to wait for them. No I/O. A caught-up node is
 ready and reports the current leader and term. A key missing on any other node does not prove a lost write."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 
 import msgspec

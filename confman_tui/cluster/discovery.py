@@ -1,7 +1,5 @@
 """Reads the membership through the given endpoints, and refuses endpoints of different clusters. Writes nothing."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Collection, Sequence
 from contextlib import suppress

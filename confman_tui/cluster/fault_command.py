@@ -1,7 +1,5 @@
 """The user's command that causes or ends a fault on a node."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 

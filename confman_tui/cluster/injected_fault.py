@@ -1,7 +1,5 @@
 """The record of a fault that this program caused."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from confman_tui.cluster.fault_command import FaultCommand

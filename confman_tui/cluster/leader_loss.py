@@ -5,8 +5,6 @@ respond late. So the user is told of the loss only once the leader refuses a con
 another node stops following it. Until then, `ViewMachine` keeps a `PresumedLoss`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 

@@ -19,8 +19,6 @@ Example: A leads B and C in term 2. C is cut off, and reports term 5 without a l
 leads. If B then names C in term 5, that term is proven: A becomes a stale leader, and C leads once it claims to.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import NamedTuple
 

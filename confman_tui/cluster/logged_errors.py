@@ -1,7 +1,5 @@
 """Adds up the errors that nodes log, for a result that says how many there were and quotes the worst. No I/O."""
 
-from __future__ import annotations
-
 import msgspec
 from msgspec import structs
 

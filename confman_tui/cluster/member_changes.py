@@ -1,7 +1,5 @@
 """Describes changes to a cluster's member list, and what the configured endpoints can't show of it. No I/O."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from types import MappingProxyType
 

@@ -17,8 +17,6 @@ is `unlisted`, and only A and B are `serving`. While all endpoints work, there i
 and C may be down. If the next list lacks B, its endpoint stays, but is `removed` and no longer serving.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 

@@ -1,7 +1,5 @@
 """Tells how many elections the time without evidence can hide, from the terms before and after it. No I/O."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Sequence
 from math import inf

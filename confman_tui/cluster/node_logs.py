@@ -1,7 +1,5 @@
 """Where the nodes' logs come from, their lines, and a store of bounded size in which important lines outlast others."""
 
-from __future__ import annotations
-
 from collections import defaultdict, deque
 from collections.abc import Iterable
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """What the polls have shown of one node. No I/O."""
 
-from __future__ import annotations
-
 import msgspec
 
 from confman_tui.clients.poll_kind import PollKind

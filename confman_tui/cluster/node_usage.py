@@ -1,7 +1,5 @@
 """The memory and disk space that local nodes use: one reading, and the summary of a run. Also a node's snapshot."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass, replace
 from itertools import pairwise

@@ -7,8 +7,6 @@ The cluster monitor passes each poll to `Observation`, which records the times w
 poll's facts through `LeaderLossFilter`, so that a failed path is not reported as an election.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from math import inf

@@ -9,8 +9,6 @@ The times at which polls are due are called slots. Slot 0 is the start of the sc
 starts a new schedule, so that all nodes are polled at once.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import ssl
@@ -41,13 +39,7 @@ from confman_tui.core.sizes import format_size
 from confman_tui.core.supervision import report_if_bug, reporting_unexpected
 from confman_tui.core.text.untrusted import printable_line
 from confman_tui.systems import CONFMAN
-from confman_tui.systems.interface import (
-    HTTP,
-    HttpRequest,
-    Status,
-    StatusError,
-    System,
-)
+from confman_tui.systems.interface import HTTP, HttpRequest, Status, StatusError, System
 from confman_tui.systems.refusals import StatusRefusedError, read_status
 
 MAX_HANDSHAKE_ROUND_TRIPS = 3

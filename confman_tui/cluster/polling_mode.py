@@ -8,8 +8,6 @@ Most trouble is a *false alarm*: a busy node has missed a poll, a request was sl
 run waits those 3 s only after an *incident*: a fault, or a node that went down or reports another role, leader or term.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 from enum import Enum, auto
 

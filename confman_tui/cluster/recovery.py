@@ -5,8 +5,6 @@ from its start on, and so does the window after it. One window alone would be fi
 for the new leader. Below 10 writes/s, a window is as long as 10 writes take (at most 5 s), because chance would
 dominate a shorter one."""
 
-from __future__ import annotations
-
 from math import ceil, sqrt
 
 from confman_tui.cluster.downtime.ack_history import BINS_PER_SECOND, AckHistory

@@ -6,8 +6,6 @@ is learned when a node reports it as its own, and until then it is guessed from 
 `LeaderTracker` passes each response through `ReportedLeaders` before it decides who leads.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 from dataclasses import replace
 

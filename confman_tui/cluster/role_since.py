@@ -1,7 +1,5 @@
 """Keeps since when each node has had its role, across the polls that show nothing of it. No I/O."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from confman_tui.clients.poll_kind import PollKind

@@ -1,7 +1,5 @@
 """What to tell a user who has no cluster on this machine's default ports."""
 
-from __future__ import annotations
-
 from confman_tui.clients.addresses import is_loopback, port_of
 from confman_tui.cluster.states import ClusterView, NodeState
 from confman_tui.systems import CONFMAN, SYSTEMS

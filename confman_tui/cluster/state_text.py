@@ -1,7 +1,5 @@
 """Describes the cluster's state in one line, for a user who waits for a leader."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from confman_tui.clients.shown_names import NodeNames

@@ -14,8 +14,6 @@ All times are seconds since the epoch on the program's steady clock (`confman_tu
 its base URL without a trailing slash, such as ``http://127.0.0.1:6100``.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from enum import StrEnum
 

@@ -1,8 +1,6 @@
 """The intervals in which there was no evidence about the cluster or a node. They are neither its failure nor its
 health: durations leave them out, and a verdict that has any is no plain pass. No I/O."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace

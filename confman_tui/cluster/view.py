@@ -20,8 +20,6 @@ Had A's poll timed out instead, A might only be slow. Its LEADER_LOST is then on
 waits until other polls confirm the loss (`cluster.leader_loss`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """``confman-tui check RUN|FILE`` and ``confman-tui export RUN --format history``."""
 
-from __future__ import annotations
-
 import json
 import os
 import sys

@@ -1,7 +1,5 @@
 """``confman-tui compare``: finds the runs of both sides, compares them, and prints the result."""
 
-from __future__ import annotations
-
 import json
 import sys
 from collections.abc import Sequence

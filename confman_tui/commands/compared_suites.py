@@ -1,7 +1,5 @@
 """Compares a suite with the one before it: for ``C``, for ``compare`` without runs, and when the dashboard ends."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 
 import msgspec

@@ -8,8 +8,6 @@ Each side's runs are expanded to their repeats and steps, and grouped by `_PairK
 are compared; a key that only one side has is reported as a problem.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
@@ -20,11 +18,7 @@ from typing import NamedTuple
 from confman_tui.core.errors import ResultsError, UsageError
 from confman_tui.core.text.cell_width import one_line
 from confman_tui.results.comparison.compare import compare_runs
-from confman_tui.results.comparison.model import (
-    NotComparableError,
-    RunComparison,
-    UncomparedRows,
-)
+from confman_tui.results.comparison.model import NotComparableError, RunComparison, UncomparedRows
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.related_runs import RelatedRuns, step_setting_text
 from confman_tui.storage.runs.manifest_file import read_manifest

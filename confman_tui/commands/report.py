@@ -1,7 +1,5 @@
 """``confman-tui report``: writes a report on saved runs."""
 
-from __future__ import annotations
-
 import os
 import sys
 from collections.abc import Sequence

@@ -6,8 +6,6 @@ An *experiment* (``confman-tui ab``) and a *hunt* (``confman-tui hunt``) each co
 called samples and trials, and get a report of their own.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 from collections.abc import Callable, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Reads and formats the results in an output folder without running anything, for ``--results-only``."""
 
-from __future__ import annotations
-
 import json
 import sys
 from itertools import groupby

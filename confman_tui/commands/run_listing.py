@@ -6,8 +6,6 @@ consist of many runs on new clusters. They are the kinds with ``starts_own_clust
 "B is worse", besides their verdict.
 """
 
-from __future__ import annotations
-
 import json
 import sys
 from collections.abc import Callable, Iterable, Sequence
@@ -34,12 +32,7 @@ from confman_tui.results.formatting import iso
 from confman_tui.results.manifest import Manifest, manifest_document
 from confman_tui.results.monitoring_text import polling_text
 from confman_tui.results.number import duration, format_number
-from confman_tui.results.related_runs import (
-    collapsed_steps,
-    step_count_text,
-    step_noun,
-    step_setting_text,
-)
+from confman_tui.results.related_runs import collapsed_steps, step_count_text, step_noun, step_setting_text
 from confman_tui.results.run_kind import RunKind
 from confman_tui.results.suites import Suite, suites_among
 from confman_tui.results.verdict import State, label_of

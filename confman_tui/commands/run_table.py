@@ -1,7 +1,5 @@
 """Lays out a list of runs in the width at hand."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Sequence
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """`SavedRunners`: how the saved result of a `RunnerCommand`, such as a hunt, is read and shown."""
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from dataclasses import dataclass
 

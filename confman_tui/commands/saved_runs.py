@@ -1,7 +1,5 @@
 """``confman-tui runs``: lists, shows, labels and removes saved runs."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable, Sequence
 

@@ -1,7 +1,5 @@
 """Saves a report of several runs under the name that all such reports share, without losing one of other runs."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import shutil

@@ -3,8 +3,6 @@
 A candidate is a whole word: ``--scenario=read-1u,cas`` gives ``--scenario=read-1u,cas-10u``. Where a name or a path
 may stand, as after ``--workload``, paths are offered if no name matches."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterable, Mapping, Sequence
 

@@ -5,8 +5,6 @@ and with the line up to the cursor in ``COMP_WORDS``. Each line of the response 
 or ``dir,`` if the shell is to complete a path. We have our own scripts, because click's split words at ``,`` and
 ``=``, and insert them into bash's line without quoting."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import re

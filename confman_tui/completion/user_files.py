@@ -1,7 +1,5 @@
 """The candidates that come from the user's files: run IDs, contexts and paths."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The program's clock: epoch seconds that never jump."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable
 

@@ -1,7 +1,5 @@
 """The program's exit codes, and errors that end the program with a one-line message instead of a traceback."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass
 from enum import StrEnum

@@ -1,7 +1,5 @@
 """Runs asyncio on uvloop where available, starts supervised tasks, and connects an event loop with other threads."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import os

@@ -1,7 +1,5 @@
 """Keeps the garbage collector out of the program's large imports, and out of the reading of saved runs."""
 
-from __future__ import annotations
-
 import gc
 from collections.abc import Iterator
 from contextlib import contextmanager

@@ -1,8 +1,6 @@
 """How large the files may be that the program reads. The manual has these in one table, with those of responses
 (`confman_tui.clients.bounds`) and of nesting (`confman_tui.core.nesting`)."""
 
-from __future__ import annotations
-
 import errno
 import os
 from pathlib import Path

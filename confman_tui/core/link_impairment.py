@@ -1,7 +1,5 @@
 """What a fault does to single Raft messages: the table of faults describes it, and the demo cluster applies it."""
 
-from __future__ import annotations
-
 import msgspec
 
 

@@ -1,7 +1,5 @@
 """Refuses JSON and TOML that is nested so deeply that parsing, printing or copying it could exhaust the stack."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from typing import Any, Final

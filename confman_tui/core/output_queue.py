@@ -1,7 +1,5 @@
 """Writes to a stream on a thread of its own, so that nothing else waits for a reader who has stopped reading."""
 
-from __future__ import annotations
-
 import time
 from collections import deque
 from math import inf

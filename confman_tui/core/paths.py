@@ -1,8 +1,6 @@
 """The program's own folders and files. Only this module knows where they are (XDG, by platformdirs). The code that
 writes to a folder creates it first (`ensure_folder`). Results go to ``--output-dir`` instead."""
 
-from __future__ import annotations
-
 import contextlib
 import errno
 import os

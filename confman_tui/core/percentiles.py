@@ -5,8 +5,6 @@ The p-th percentile of n values is the smallest value that at least p % of them 
 greatest. A *median* (of runs, of a drill's rounds) differs: for an even count, it is the mean of the middle two.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, fields

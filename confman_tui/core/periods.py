@@ -1,7 +1,5 @@
 """Periods of time, as (start, end)."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 Period = tuple[float, float]

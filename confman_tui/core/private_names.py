@@ -1,7 +1,5 @@
 """Checks at start-up that a library still has the private names that this program uses."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from importlib import import_module
 

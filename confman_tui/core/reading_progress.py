@@ -1,7 +1,5 @@
 """Tells whoever waits for a long read how far it has come, across the layers between them."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar

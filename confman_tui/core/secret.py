@@ -14,8 +14,6 @@ A secret that is a plain word or number, such as the password ``failed``, must n
 
 Hide a text before cutting it to length. `confman_tui.core.text.secret_forms` finds the secrets."""
 
-from __future__ import annotations
-
 import html
 import json
 import re

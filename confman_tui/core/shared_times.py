@@ -1,7 +1,5 @@
 """Timestamps of the load's latest writes, which one process sets and another reads, without locks."""
 
-from __future__ import annotations
-
 import mmap
 import os
 import sys

@@ -6,8 +6,6 @@ are one request. Outside `handle_exit_signals`, the first signal also ends the p
 with SIGINT for commands in the background.
 This module imports next to nothing, so that its handlers are installed before anything else is imported."""
 
-from __future__ import annotations
-
 import _thread
 import atexit
 import contextlib

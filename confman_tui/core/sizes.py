@@ -1,7 +1,5 @@
 """Sizes in bytes: their units, their limit, and how they are shown."""
 
-from __future__ import annotations
-
 KB = 1024
 MB = 1024 * KB
 GB = 1024 * MB

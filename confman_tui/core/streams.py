@@ -1,7 +1,5 @@
 """Makes printing safe on standard streams that are closed, full, without a reader, or not being read."""
 
-from __future__ import annotations
-
 import codecs
 import contextlib
 import errno

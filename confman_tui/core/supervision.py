@@ -5,8 +5,6 @@ Background work starts only through `start_thread`, `event_loop.start_task` or `
 child process passes the error to the program. Without a supervisor, the error waits for the next one, or for the exit.
 """
 
-from __future__ import annotations
-
 import threading
 from collections import deque
 from collections.abc import Callable, Iterator

@@ -1,7 +1,5 @@
 """The sizes of the benchmark's data and the names of its namespaces."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping
 from typing import Final, NamedTuple

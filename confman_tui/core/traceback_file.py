@@ -1,7 +1,5 @@
 """Saves the traceback of our own bug, without values: variables and an exception's message may hold a secret."""
 
-from __future__ import annotations
-
 import os
 import platform
 import time

@@ -1,7 +1,5 @@
 """``confman-tui demo``: runs only the demo cluster, in the foreground, until a signal ends it."""
 
-from __future__ import annotations
-
 import os
 import shlex
 import time

@@ -3,8 +3,6 @@
 Started only by `DemoCluster`. The node reads commands from standard input, and exits when that is closed.
 """
 
-from __future__ import annotations
-
 import os
 
 from confman_tui.core.child_process.inside import EXIT_ORPHANED, STDIN, allow_many_open_files, end_with_program

@@ -1,7 +1,5 @@
 """The interface between the program and the processes of its demo cluster: options and commands."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 import msgspec

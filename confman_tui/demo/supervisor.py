@@ -1,7 +1,5 @@
 """The demo cluster that serves Confman's API. Only its nodes' processes import the HTTP server and Raft modules."""
 
-from __future__ import annotations
-
 import contextlib
 import sys
 from collections.abc import Sequence

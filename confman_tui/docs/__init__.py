@@ -1,7 +1,5 @@
 """The manual: one Markdown page per topic in this folder, in the order of ``index.md``."""
 
-from __future__ import annotations
-
 import re
 import tomllib
 from collections.abc import Iterator

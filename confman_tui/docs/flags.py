@@ -1,7 +1,5 @@
 """Explains a flag by its row in settings.md, and leads to the section of the manual that says more about it."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

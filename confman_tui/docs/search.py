@@ -7,8 +7,6 @@ does a flag's row. People often ask for one word of a longer term, so the sectio
 mentions.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """The record of an election: what each node was seen to do, and the circumstances."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from enum import StrEnum
 

@@ -7,8 +7,6 @@ then *pass* that point, with an entry that was written only afterwards.
 A read is *fresh* if it returns a value at least as new as the latest write that was acknowledged before it was sent.
 """
 
-from __future__ import annotations
-
 from math import inf
 
 from confman_tui.cluster.states import ClusterView, Poll

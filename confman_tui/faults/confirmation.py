@@ -4,8 +4,6 @@ Each fault has an *undo*, such as the restart after a kill. A schedule is a list
 ``kind``; the steps ``revive``, which undoes faults, and ``end`` have no kind.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from math import inf
@@ -16,10 +14,7 @@ from confman_tui.core.text.command_lines import shown_command
 from confman_tui.faults.control import FaultRefusedError, NotTheNodeError
 from confman_tui.faults.injector import FaultInjector, FaultPlan
 from confman_tui.settings.faults.injection import FaultInjectionMethods
-from confman_tui.settings.faults.kinds import (
-    UNDONE_BY,
-    FaultKind,
-)
+from confman_tui.settings.faults.kinds import UNDONE_BY, FaultKind
 from confman_tui.settings.faults.schedule import ALL, REVIVE, FaultStep, Schedule, waits_for_events
 from confman_tui.settings.faults.waits import STEP_PREFIX
 

@@ -1,7 +1,5 @@
 """Interfaces for injecting faults (`NodeControl`) and for running the demo cluster (`LocalClusterControl`)."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import AbstractContextManager
 from enum import StrEnum

@@ -1,7 +1,5 @@
 """Keeps the guard's deadlines in step with the faults' life cycles, and records the undos that the guard has made."""
 
-from __future__ import annotations
-
 from math import ceil, inf
 
 from confman_tui.faults.external_nodes import ExternalNodes, lasting_fault_of

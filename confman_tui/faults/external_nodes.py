@@ -6,8 +6,6 @@ planned. To start a node *as it ran* is to use the command line, folder and envi
 *permit* (`FaultPermit`) lists the processes that the user has allowed a drill to signal.
 """
 
-from __future__ import annotations
-
 import atexit
 import os
 import shlex
@@ -38,11 +36,7 @@ from confman_tui.faults.local_process import MAX_COMMAND_CHARS, ListeningProcess
 from confman_tui.faults.own_processes.forwarders import refuse_known_forwarder, require_node_itself
 from confman_tui.faults.own_processes.permit import FaultPermit
 from confman_tui.faults.own_processes.recording import record_start
-from confman_tui.faults.own_processes.restarter import (
-    Restarter,
-    start_caveat_of,
-    why_not_startable,
-)
+from confman_tui.faults.own_processes.restarter import Restarter, start_caveat_of, why_not_startable
 from confman_tui.faults.own_processes.signal_reach import reach_warning
 from confman_tui.faults.own_processes.start_record import NotStartableError, StartOutcome
 from confman_tui.faults.shutdown import track_shutdown

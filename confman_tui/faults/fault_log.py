@@ -14,8 +14,6 @@ restart at 102 s. It stays in `unrecovered` until n3 follows the leader, has its
 then a new one (`faults.recovery_steps`).
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Iterator
 
@@ -27,10 +25,7 @@ from confman_tui.core.silence import DOWN_AFTER_SILENCE_S
 from confman_tui.elections.tracking.meter import POLL_TOLERANCE_S
 from confman_tui.faults.lifecycle import FaultCycle, FaultDuration, FaultTimeLimits, FaultTransition
 from confman_tui.faults.recovery_steps import CatchUpReport, CatchUpState
-from confman_tui.settings.faults.kinds import (
-    UNDONE_BY,
-    FaultKind,
-)
+from confman_tui.settings.faults.kinds import UNDONE_BY, FaultKind
 from confman_tui.systems.vitals import HealthLimits
 
 _REJOIN_ELECTION_WINDOW_S = 5.0

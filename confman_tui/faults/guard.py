@@ -3,8 +3,6 @@ suspended or is killed. A lasting fault (a pause, an isolation, or a kill whose 
 injection, and undone at its deadline or when the guard's standard input ends. Times are on the monotonic clock, which
 both processes share."""
 
-from __future__ import annotations
-
 import os
 import threading
 from collections import deque

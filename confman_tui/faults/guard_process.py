@@ -5,8 +5,6 @@ A *lasting* fault is one that the guard has to undo: a pause, an isolation, or a
 a node *as it ran* is to use the command line, folder and environment of its killed process.
 """
 
-from __future__ import annotations
-
 import os
 import signal
 import sys

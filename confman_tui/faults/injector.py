@@ -6,8 +6,6 @@ and calls `inject` once the user agrees. A *local* cluster is one that this prog
 (`confman_tui.faults.guard`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
@@ -25,12 +23,7 @@ from confman_tui.faults.own_processes.permit import FaultPermit
 from confman_tui.faults.quorum import quorum_risk
 from confman_tui.faults.refusals import why_fault_refused, why_not_allowed, why_undo_refused
 from confman_tui.settings.faults.injection import SHARED_RESTART_WARNING, FaultInjectionMethods
-from confman_tui.settings.faults.kinds import (
-    PAST_TENSE,
-    UNDONE_BY,
-    FaultKind,
-    format_fault,
-)
+from confman_tui.settings.faults.kinds import PAST_TENSE, UNDONE_BY, FaultKind, format_fault
 
 HANGING_CLIENTS_WARNING = (
     "This can hurt the cluster's other clients far more than a kill: their connections stay open, so they keep "

@@ -8,8 +8,6 @@ The effect may come before the command finishes, or never. A supervisor may brin
 undoes a fault on the user's nodes if this program does not (`confman_tui.faults.guard`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 from enum import Enum, auto

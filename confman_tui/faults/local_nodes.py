@@ -5,8 +5,6 @@ balancer, whose CPU and memory say nothing about the node. `processes_of` leaves
 `NodeIdentifier` also finds those of other names, by their TCP connections ("links") and open files.
 """
 
-from __future__ import annotations
-
 import ipaddress
 import socket
 import sys

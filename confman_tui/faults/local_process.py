@@ -1,7 +1,5 @@
 """Finds the process that listens on a node's port, and describes it without secrets."""
 
-from __future__ import annotations
-
 import os
 import signal
 import socket

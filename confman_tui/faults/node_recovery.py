@@ -1,7 +1,5 @@
 """The measurements of a node's recovery from a fault."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from confman_tui.settings.faults.kinds import FaultKind

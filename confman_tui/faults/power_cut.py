@@ -1,7 +1,5 @@
 """Power cuts: one signal for all nodes of a demo or launched cluster at the same moment."""
 
-from __future__ import annotations
-
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.faults.control import FaultRefusedError, LocalClusterControl
 from confman_tui.faults.injector import FaultInjector, FaultPlan

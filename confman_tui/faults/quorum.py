@@ -7,8 +7,6 @@ Both return the reason as text, or an empty text if the fault is safe. They are 
 known to work and to have caught up, and a link only if it was observed to work.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import combinations
 

@@ -4,8 +4,6 @@ A node has caught up only if it shows an entry from after its return (`faults.ca
 copy or, where the system has no such read, by its applied index. Without either, it has only followed the leader.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from enum import Enum, auto
 from math import inf

@@ -5,8 +5,6 @@ the node's return does to the clients: a dip in the write throughput, failed wri
 faults, polls, operations and elections to `RecoveryTimer`, and collects the results with `tick`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 from math import sqrt

@@ -4,8 +4,6 @@
 (`confman_tui.faults.quorum`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 
 from confman_tui.faults.fault_log import FaultLog

@@ -1,7 +1,5 @@
 """Builds the check result (`Finding`) on whether a run's faults took effect and its nodes recovered. No I/O."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
 from math import inf

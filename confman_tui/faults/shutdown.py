@@ -1,7 +1,5 @@
 """Tracks a process that was sent SIGTERM until it has exited."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable
 

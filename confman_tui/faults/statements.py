@@ -1,7 +1,5 @@
 """What can be stated about an injected fault, and about its node's recovery."""
 
-from __future__ import annotations
-
 from confman_tui.clients.shown_names import NodeNames
 from confman_tui.cluster.downtime.write_window import DowntimeKind
 from confman_tui.core.errors import Reason

@@ -1,7 +1,5 @@
 """Reports what ``--lose-unsynced`` has dropped in a run, and whether the run has tested fsync at all."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 

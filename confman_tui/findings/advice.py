@@ -1,7 +1,5 @@
 """`Advice`: what to do about a statement, and `AdviceContext`, to which it is fitted."""
 
-from __future__ import annotations
-
 from dataclasses import KW_ONLY, dataclass, replace
 
 import msgspec

@@ -21,8 +21,6 @@ The lines marked "end" are the `FinalResponse` of each node, from reading the ke
 Examples are saved with a run, so the values of the enums below are part of the file format.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from enum import StrEnum
 

@@ -5,8 +5,6 @@ found ("3 writes were lost"), and may have `Evidence` and an `Example` that show
 warning are findings too. `confman_tui.results.verdict` combines the findings into the verdict.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from enum import StrEnum

@@ -8,8 +8,6 @@ data, never the words. A finding holds the saved form, so that it keeps a kind t
     NodeDown.read(saved)  # None
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass, field, fields, replace
 from typing import Any, ClassVar, Self

@@ -1,7 +1,5 @@
 """`ViolationCount`: the data behind a reason whose saved word, which scripts compare, is not what people see."""
 
-from __future__ import annotations
-
 from enum import StrEnum
 
 import msgspec

@@ -9,8 +9,6 @@ That is ``ok``, ``fail`` (it had no effect) or ``info`` (its effect is unknown).
     {"process": 1, "type": "ok", "f": "read", "value": 3}
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from heapq import heappop, heappush
 from itertools import count

@@ -9,8 +9,6 @@ The search is Wing's and Gong's (Testing and Verifying Concurrent Objects, 1993)
 Linearizability, 2017): each combination of a set of placed operations and the object's state is tried only once.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable, Sequence
 from typing import NamedTuple
 

@@ -9,8 +9,6 @@ Since records have a fixed size, the slice ``chunk[offset::RECORD.size]`` has on
 With such a "column", operations are counted and chunks are skipped without unpacking anything.
 """
 
-from __future__ import annotations
-
 import os
 import tempfile
 import weakref

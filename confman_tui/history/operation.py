@@ -1,7 +1,5 @@
 """`Operation`: the record of a finished request, shared by the load's clients, the checks and the saved run."""
 
-from __future__ import annotations
-
 from enum import IntEnum
 from typing import Annotated, Protocol
 

@@ -4,8 +4,6 @@ In a run, the registers are a few separate keys, each overwritten by one writer 
 a file may also repeat values, and have compare-and-swaps, whose expected value is in `Operation.revision`.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 from math import inf

@@ -14,8 +14,6 @@
 A ``WATCH_EVENT`` starts when its write was sent. The key of a lease operation is the lease's ID.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field, replace
 
 from confman_tui.history.operation import Kind, Operation

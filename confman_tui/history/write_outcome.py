@@ -1,7 +1,5 @@
 """What is known of a single write: whether it happened, and the digest of its value."""
 
-from __future__ import annotations
-
 from enum import IntEnum
 from zlib import adler32, crc32
 

@@ -6,8 +6,6 @@ to be `Verification.conclusive`. For example, if only one node of three could be
 node has every write.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from enum import StrEnum
 

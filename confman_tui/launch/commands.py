@@ -1,7 +1,5 @@
 """Runs a launch's commands, each in a folder and a process group of its own, and ends all that they have started."""
 
-from __future__ import annotations
-
 import os
 import re
 import shlex

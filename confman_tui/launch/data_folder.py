@@ -1,7 +1,5 @@
 """The data folder of a demo cluster: a temporary one that is removed with it, or one that the user named."""
 
-from __future__ import annotations
-
 import contextlib
 import fcntl
 import os

@@ -2,8 +2,6 @@
 relative paths of Unix sockets, ``unix://node-2:0``, which depend neither on free ports nor on a relay. In a member's
 folder, the others' names are symbolic links to their sockets, or to the relay's."""
 
-from __future__ import annotations
-
 import contextlib
 import shutil
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """The commands of a launch that run beside its nodes: ``setup`` once, and ``after_start`` after each node's start."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass

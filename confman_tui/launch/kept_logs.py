@@ -1,7 +1,5 @@
 """Saves the logs of a local cluster's nodes, whose folder is removed with the cluster."""
 
-from __future__ import annotations
-
 import tempfile
 import time
 from collections.abc import Mapping

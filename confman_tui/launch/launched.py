@@ -1,7 +1,5 @@
 """A local cluster whose nodes are other programs, started as a `LaunchSpec` describes."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import secrets

@@ -4,8 +4,6 @@ A launched node can be any program, so its log has no known format. The last lin
 stack trace or of a usage text.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import signal

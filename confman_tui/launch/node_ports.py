@@ -8,8 +8,6 @@ A launch's templates refer to ports by placeholder, and each node has its own po
     {proxy}        the relay's SOCKS5 proxy for the node's own calls
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from confman_tui.launch.links.link_states import Entrance, RelayPlan

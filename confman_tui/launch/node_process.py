@@ -1,7 +1,5 @@
 """The state of one node of a demo or launched cluster."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Starts and stops the nodes of a demo or launched cluster as local processes, and notices when one crashes."""
 
-from __future__ import annotations
-
 import atexit
 import contextlib
 import os
@@ -33,13 +31,7 @@ from confman_tui.launch.data_folder import DataFolder, StorageUpgrade
 from confman_tui.launch.exit_codes import EXIT_DAMAGED, EXIT_PORT_TAKEN
 from confman_tui.launch.failures.disk_monitor import DiskMonitor
 from confman_tui.launch.kept_logs import keep_logs
-from confman_tui.launch.node_exit import (
-    HOW_TO_RESTART,
-    exit_reason,
-    last_error,
-    recovery_advice,
-    short_exit_reason,
-)
+from confman_tui.launch.node_exit import HOW_TO_RESTART, exit_reason, last_error, recovery_advice, short_exit_reason
 from confman_tui.launch.node_process import NodeProcess
 from confman_tui.launch.process_tree import is_alive
 from confman_tui.launch.readiness import is_cluster_ready, readiness_of

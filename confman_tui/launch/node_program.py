@@ -1,8 +1,6 @@
 """Runs a launched node's program so that it ends with ours: the parent-death signal survives ``exec``. The `Program`
 comes through standard input, because its variables may hold secrets."""
 
-from __future__ import annotations
-
 import errno
 import os
 import signal

@@ -6,8 +6,6 @@ the same number. A node may need that one itself for its other ports, as Consul'
 UDP port `_STAND_IN_OFFSET` away.
 """
 
-from __future__ import annotations
-
 import contextlib
 import errno
 import os

@@ -1,7 +1,5 @@
 """``--lose-unsynced``: makes killed nodes lose the data that has never reached the disk."""
 
-from __future__ import annotations
-
 import os
 import stat
 from collections.abc import Collection, Iterable, Sequence

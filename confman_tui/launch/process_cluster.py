@@ -1,7 +1,5 @@
 """Injects faults into the nodes of a demo or launched cluster with signals."""
 
-from __future__ import annotations
-
 import contextlib
 import signal
 import time
@@ -13,9 +11,7 @@ from confman_tui.cluster.fault_command import FaultCommand
 from confman_tui.core.child_process.start import ChildProcess
 from confman_tui.core.errors import UsageError
 from confman_tui.core.node_log import LOG_FILE
-from confman_tui.faults.control import (
-    FaultRefusedError,
-)
+from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.shutdown import track_shutdown
 from confman_tui.launch.failures.shutdown import Shutdown
 from confman_tui.launch.node_process import NodeProcess

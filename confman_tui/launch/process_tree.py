@@ -1,8 +1,6 @@
 """Finds and signals all processes of a launched node. They are in the node's process group, unless they have left it,
 as daemons do; those are found by a variable that they inherit."""
 
-from __future__ import annotations
-
 import os
 import time
 from collections.abc import Callable, Collection, Mapping, Sequence

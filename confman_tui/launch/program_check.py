@@ -1,7 +1,5 @@
 """Finds a launch's program, and explains the mistakes in a command that the program's own error would hide."""
 
-from __future__ import annotations
-
 import os
 import re
 import shutil

@@ -1,7 +1,5 @@
 """Finds out whether a local node that has just been started is up, and whether it is ready."""
 
-from __future__ import annotations
-
 import http.client
 from collections.abc import Sequence
 from typing import NamedTuple

@@ -2,8 +2,6 @@
 closes when the program ends. It first kills the nodes that still use the folder, because only on Linux do they die with
 the program automatically, and their children never do."""
 
-from __future__ import annotations
-
 import os
 import re
 import signal

@@ -1,7 +1,5 @@
 """What all runs have in common, whether their users are in this process, in workers or in a locustfile."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 from typing import Any

@@ -1,8 +1,6 @@
 """The state that the users of one run share: what to send, where to, and what is in flight. The engine builds it from a
 `RunPlan`; under Locust's own ``locust`` command it comes from the BENCH_ environment variables."""
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Callable, Mapping

@@ -1,7 +1,5 @@
 """Tunes the GIL and the garbage collector, so that the rest of the process does not delay a run's requests."""
 
-from __future__ import annotations
-
 import contextlib
 import gc
 import sys

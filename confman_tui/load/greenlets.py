@@ -1,7 +1,5 @@
 """Brings gevent's background work under `confman_tui.core.supervision`."""
 
-from __future__ import annotations
-
 import traceback
 
 from locust.exception import RPCError

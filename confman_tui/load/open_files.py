@@ -1,7 +1,5 @@
 """Raises the open-file limit for a run: each user holds one connection to every node that it has sent requests to."""
 
-from __future__ import annotations
-
 import resource
 
 from confman_tui.core.errors import UsageError

@@ -1,7 +1,5 @@
 """`PreparedRun`: the engine's side of a source of load that brings its own users, in processes of its own."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Protocol
 

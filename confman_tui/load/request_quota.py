@@ -16,8 +16,6 @@ One request is one entry in the results, whatever became of it. Its redirects an
 follows a compare-and-swap's conflict is a request of its own, and so is one that a plug-in could not build.
 """
 
-from __future__ import annotations
-
 from math import inf
 
 from msgspec import structs

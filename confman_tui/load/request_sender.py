@@ -12,8 +12,6 @@ Every request of the load passes through here. So the usual case, status 200 fro
 `RequestPolicy` is made, and is not spread over further functions.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from math import inf
 from time import perf_counter, time

@@ -3,8 +3,6 @@
 A node that drops packets never refuses a connection, so its users would wait for their whole request timeout. Nothing
 has been sent on a pending connection, so the request can go to the other node instead."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import Any

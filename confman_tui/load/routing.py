@@ -2,8 +2,6 @@
 dropped at once if its connection fails, and after the keep-alive time if it does not respond. A dropped node is pinged
 in the background and used again once it responds."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from math import inf
 

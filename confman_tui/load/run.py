@@ -8,8 +8,6 @@ is stopped, the measured window ends, the requests in flight are waited for, and
 The users share a `RunContext`. It has a ``schedule`` only in an open loop, where requests are due at a fixed rate, and
 a ``quota`` only if the run ends after a count of requests."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from contextlib import suppress
 from math import inf

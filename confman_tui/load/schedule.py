@@ -10,8 +10,6 @@ All users of a process share one schedule. A free user takes the next due reques
 each request to the user that has waited longest. When no user is free, requests wait: the backlog.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from math import ceil, floor, inf
 from typing import Any

@@ -1,7 +1,5 @@
 """The nodes that requests go to: a snapshot that one thread publishes and another reads, without a lock."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from typing import Final

@@ -2,8 +2,6 @@
 milliseconds: a median delay of 0.5 ms, which an open loop would add to each latency. With a timerfd (Linux), the median
 delay is 40 µs. macOS has no timerfd, and delays a timer by up to a quarter of its wait (at most 5 ms) to save power."""
 
-from __future__ import annotations
-
 import contextlib
 import ctypes
 import os

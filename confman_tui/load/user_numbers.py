@@ -1,7 +1,5 @@
 """Decides which users a process runs, also after the number of users has changed."""
 
-from __future__ import annotations
-
 import sys
 from collections import deque
 

@@ -1,7 +1,5 @@
 """Configures this program's HTTP client from a `FastHttpUser`'s attributes, such as its timeouts and headers."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import cache
 from math import inf

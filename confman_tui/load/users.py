@@ -19,8 +19,6 @@ The users of a run share a `RunContext`, ``shared``. Its ``board`` has the leade
 count of requests) and ``balancer`` (nodes are chosen as a client library would, by the users' own failures).
 """
 
-from __future__ import annotations
-
 import os
 import random
 import sys

@@ -5,8 +5,6 @@ of a core the thread got, and who used the other cores. Only a thread that got i
 by ``--workers``, and only if there is a free core for them. What the measurements don't show is unknown.
 """
 
-from __future__ import annotations
-
 import msgspec
 
 from confman_tui.core.errors import Bottleneck

@@ -1,7 +1,5 @@
 """A run's failed requests by cause, node and reply, in limited memory. No I/O."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Groups a run's failures into table rows: one per cause, or one per error text for generic causes such as OTHER."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Protocol
 

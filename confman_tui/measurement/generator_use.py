@@ -1,7 +1,5 @@
 """Summarizes the load generator's resource use over a run: mean and maximum of CPU, CPU wait and event-loop lag."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 

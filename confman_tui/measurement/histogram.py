@@ -1,7 +1,5 @@
 """Counts a run's latencies in histogram buckets, for percentiles and for the HdrHistogram in the result files."""
 
-from __future__ import annotations
-
 import warnings
 from collections import Counter
 from collections.abc import Iterable, Mapping

@@ -1,7 +1,5 @@
 """How many users an open loop gets, unless the user says."""
 
-from __future__ import annotations
-
 from math import ceil
 
 from confman_tui.settings.scenarios import REQUEST_TIMEOUT_S

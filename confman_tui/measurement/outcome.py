@@ -1,7 +1,5 @@
 """What a run reports at its end: the totals of its requests."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
 from pathlib import Path

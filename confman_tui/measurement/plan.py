@@ -1,7 +1,5 @@
 """What a run is to do: the session's order to the load engine."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """What a run reports while it lasts: a `SecondSample` for each second, and the engine's state."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, field, replace

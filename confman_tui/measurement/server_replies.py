@@ -1,7 +1,5 @@
 """Collects what the servers replied to failed requests, in limited memory. No I/O."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable
 from dataclasses import replace

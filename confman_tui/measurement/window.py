@@ -14,8 +14,6 @@ cuts requests off, it loses the time of the warm-up's last requests (`confman_tu
 Samples, graphs and Locust's statistics place each request at its end instead.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from math import inf
 

@@ -7,8 +7,6 @@ The *probe* sends a small write whenever the load leaves a gap, so that write do
 few keys that the observer writes and reads to check consistency.
 """
 
-from __future__ import annotations
-
 import asyncio
 import secrets
 import time

@@ -1,8 +1,6 @@
 """Checks that each node serves a new client. The polls can't show that: their connections stay open after the node's
 certificate has expired, or its open files have run out."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 import ssl

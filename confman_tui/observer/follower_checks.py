@@ -4,8 +4,6 @@ A follower's own status can mislead. A Vault standby that comes back at another 
 requests, so it looks like a working voter, although the leader can't send it the log.
 """
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import replace
 from math import inf

@@ -5,8 +5,6 @@ A poll only asks a node for its status, and a member that names its leader may s
 sends these checks beside its polls, and attaches their results to the polls, from which the cluster's health follows.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import defaultdict
 from collections.abc import Callable

@@ -1,8 +1,6 @@
 """Keeps the membership current while the nodes are polled, and recognizes other clusters and load balancers.
 `confman_tui.cluster.membership` has the model."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from collections.abc import Callable

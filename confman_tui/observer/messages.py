@@ -1,8 +1,6 @@
 """The messages to and from the observer: the child process that polls the nodes and sends probe writes, which detect
 write downtime. See `confman_tui.core.child_process.pipes` for the encoding."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 import msgspec

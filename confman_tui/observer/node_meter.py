@@ -1,7 +1,5 @@
 """Measures a local node's memory and disk space, and finds the addresses at which it listens."""
 
-from __future__ import annotations
-
 import os
 import time
 from collections.abc import Iterator

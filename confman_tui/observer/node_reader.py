@@ -1,8 +1,6 @@
 """The process that reads the nodes' memory, disk space, logs and builds. In the load's interpreter, a chatty log or a
 folder with many files would hold up requests."""
 
-from __future__ import annotations
-
 import os
 import select
 import time

@@ -2,8 +2,6 @@
 
 The observer is imported only when it starts, since a command with load leaves that to the observer's process."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 from collections.abc import Callable, Coroutine, Sequence

@@ -7,8 +7,6 @@ are taken here, so that pauses of the program can't falsify them.
 Started by `confman_tui.observer.client` only; it ends when its standard input is closed.
 """
 
-from __future__ import annotations
-
 import os
 
 from confman_tui.core.child_process.inside import STDIN, end_with_program, reserve_stdout_for_messages

@@ -1,7 +1,5 @@
 """The messages between the program and the process of `node_reader`."""
 
-from __future__ import annotations
-
 import msgspec
 
 from confman_tui.cluster.node_logs import LoggedError, LogSource, NodeLogLine, PolledLeader

@@ -1,7 +1,5 @@
 """Runs, in the observer's process, the workloads that write and read a few keys (registers) to check consistency."""
 
-from __future__ import annotations
-
 import ssl
 from collections.abc import Callable, Mapping, Sequence
 

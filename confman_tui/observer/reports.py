@@ -1,7 +1,5 @@
 """Batches reports of the observer (the process that polls and probes nodes), to wake the main process less often."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import deque
 from collections.abc import Callable

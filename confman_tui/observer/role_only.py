@@ -1,7 +1,5 @@
 """Completes the polls of a store whose status has a node's role, but names no leader. No I/O."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from confman_tui.clients.poll_kind import PollKind

@@ -1,8 +1,6 @@
 """Scrapes the nodes' metrics, one node at a time and halfway between two health polls: parsing a response takes a few
 ms, which must not count towards a poll's latency."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 import ssl

@@ -18,8 +18,6 @@ Polling is normally slow, and becomes fast after any sign of trouble (`cluster.p
 polls to a `ViewMachine` of their own: this one only to decide how fast to poll and where to send its requests.
 """
 
-from __future__ import annotations
-
 import asyncio
 import os
 import ssl

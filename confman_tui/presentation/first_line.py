@@ -1,7 +1,5 @@
 """Fits a result's verdict, with its reason and its answer, into the line with which every page begins."""
 
-from __future__ import annotations
-
 import re
 from typing import NamedTuple
 

@@ -4,8 +4,6 @@ Every renderer keeps one order: the verdict, the numbers, the failures and warni
 page comes in three lengths: whole, `folded` (without the warnings' proofs, the lesser notes and the tables that only
 add detail to another), and `brief` (folded, and with only the main tables)."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field, replace
 from enum import IntEnum, auto
 from typing import Literal

@@ -1,7 +1,5 @@
 """Takes the user's commands out of a page that goes into a file."""
 
-from __future__ import annotations
-
 import dataclasses
 from copy import copy
 from enum import Enum

@@ -1,7 +1,5 @@
 """Chooses the events that get a line of a headless command that ends with a summary, which tells of the rest."""
 
-from __future__ import annotations
-
 from confman_tui.cluster.injected_fault import BY_OTHERS
 from confman_tui.cluster.states import FactKind
 from confman_tui.printing.event_line import EventLine, Topic

@@ -1,7 +1,5 @@
 """The event log's lines on nodes, elections, write downtime and recoveries."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 
 from confman_tui.checks.client_stall import stall_around
@@ -26,12 +24,7 @@ from confman_tui.results.timeline.incident_text import (
     where_writes_stalled_text,
 )
 from confman_tui.results.timeline.run_timeline import shown_elected_at
-from confman_tui.session.events import (
-    DowntimeDiagnosed,
-    ElectionMeasured,
-    Level,
-    WindowRevised,
-)
+from confman_tui.session.events import DowntimeDiagnosed, ElectionMeasured, Level, WindowRevised
 
 
 def cluster_change_line(fact: Fact, names: NodeNames) -> EventLine:

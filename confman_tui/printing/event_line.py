@@ -1,13 +1,9 @@
 """One line of the event log, in the TUI or on a headless command's standard error."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from enum import StrEnum
 
-from confman_tui.session.events import (
-    Level,
-)
+from confman_tui.session.events import Level
 
 
 class Topic(StrEnum):

@@ -1,8 +1,6 @@
 """Prints a headless session's events on stderr and its result on stdout. A terminal gets one progress bar and colour; a
 pipe gets plain lines, so that a CI log stays readable."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import TextIO
 

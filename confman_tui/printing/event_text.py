@@ -1,7 +1,5 @@
 """Chooses the log line of an event, for the TUI and headless runs. The TUI sanitizes any server text in it."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 
 from confman_tui.clients.shown_names import NodeNames
@@ -19,10 +17,7 @@ from confman_tui.printing.cluster_lines import (
 from confman_tui.printing.event_line import EventLine, Topic
 from confman_tui.printing.health_lines import health_line
 from confman_tui.printing.run_lines import check_line, run_event_line
-from confman_tui.results.timeline.incident_text import (
-    fault_text,
-    unobserved_text,
-)
+from confman_tui.results.timeline.incident_text import fault_text, unobserved_text
 from confman_tui.session.events import (
     ClusterRestarted,
     DowntimeDiagnosed,

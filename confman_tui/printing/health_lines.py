@@ -1,15 +1,10 @@
 """The event log's lines on health findings that begin or end."""
 
-from __future__ import annotations
-
 from confman_tui.clients.shown_names import NodeNames
 from confman_tui.cluster.health.findings.health_finding import HealthFinding, Problem, Severity
 from confman_tui.cluster.health.model import ClusterHealth, Role
 from confman_tui.printing.event_line import EventLine, Topic
-from confman_tui.session.events import (
-    HealthChanged,
-    Level,
-)
+from confman_tui.session.events import HealthChanged, Level
 
 _PROBLEMS_LOGGED_BY_OTHER_EVENTS = (
     Problem.NO_QUORUM,

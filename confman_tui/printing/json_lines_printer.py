@@ -1,7 +1,5 @@
 """Prints the events of ``watch --json`` on standard output, one JSON object per line."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import sys

@@ -1,7 +1,5 @@
 """The one progress bar of a headless run on a terminal, which stands in for the log of a pipe."""
 
-from __future__ import annotations
-
 from confman_tui.core.text.bars import BAR_WIDTH, bar_parts
 from confman_tui.core.text.cell_width import one_line
 from confman_tui.core.text.numbers import milliseconds, rate

@@ -1,7 +1,5 @@
 """The progress bar of a command that takes long to read a saved run, such as a night's run without an overview."""
 
-from __future__ import annotations
-
 import sys
 import time
 from collections.abc import Iterator

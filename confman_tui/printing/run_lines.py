@@ -1,7 +1,5 @@
 """The event log's lines on runs and series, and on their checks."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from confman_tui.checks.durability.finding import durability_finding

@@ -1,7 +1,5 @@
 """``confman-tui status``: one read-only look at a cluster's health. It saves nothing."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable
 from shutil import get_terminal_size

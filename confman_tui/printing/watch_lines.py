@@ -3,8 +3,6 @@
 `FactKind`), ``election``, ``health``, ``alarm``, ``alarm_cleared``, ``not_observed``, ``restart`` and ``notice``. An
 ``election`` line replaces any earlier one with the same ``origin`` (the election's start time)."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

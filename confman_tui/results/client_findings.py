@@ -1,7 +1,5 @@
 """The findings on failed requests that say nothing about the cluster: throttled, denied, or failed in the plug-in."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple

@@ -7,8 +7,6 @@ A *finding* is the outcome of a check or another event of note. One that counts 
 failure or a warning, with a short label (``word``). The verdict follows the worst reason of the parts and the command.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from functools import cached_property

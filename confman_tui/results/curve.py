@@ -10,8 +10,6 @@ Example: 10, 20 and 40 users get 500, 950 and 1,000 requests a second. Scaled, t
 (1, 1), which lie 0.25, 0.45 and 0 above the diagonal. So the knee is at 20 users.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from enum import Enum, auto

@@ -1,7 +1,5 @@
 """What disrupted a run, as plain frozen values: its faults, its write downtime, and its nodes' time out of service."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 

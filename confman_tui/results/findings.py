@@ -5,8 +5,6 @@ reads and downtime are *derived* from the saved counts instead, so that every ru
 derived finding takes only its evidence and examples from the recorded one.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import chain

@@ -1,7 +1,5 @@
 """Formats values for JSON and files, and untrusted text for a terminal. `core.text.numbers` formats numbers."""
 
-from __future__ import annotations
-
 import math
 from datetime import datetime
 from typing import Any

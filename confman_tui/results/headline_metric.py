@@ -1,7 +1,5 @@
 """One item of a run's one-line summary. Its topic decides what is shortened or left out when space is short."""
 
-from __future__ import annotations
-
 from enum import IntEnum, auto
 from typing import NamedTuple
 

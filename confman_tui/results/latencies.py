@@ -1,7 +1,5 @@
 """Decodes a run's latency histogram for tables and graphs."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from functools import lru_cache
 

@@ -3,8 +3,6 @@
 That two things happened at once is all that the times show, so the texts say "during", and never "because".
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from math import inf
 from typing import NamedTuple

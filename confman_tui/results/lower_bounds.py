@@ -3,8 +3,6 @@
 Each function returns the reason, or nothing if the value is exact; an unknown value is None in the first place. The
 table of metrics names these functions, so that tiles, thresholds and comparisons agree."""
 
-from __future__ import annotations
-
 from confman_tui.results.model import ScenarioResult
 
 _HAD_NOT_ENDED = "it had not ended when the run did"

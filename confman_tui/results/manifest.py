@@ -1,7 +1,5 @@
 """A saved run's ``run.json``: everything needed to list the run and to decide whether two runs are comparable."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import msgspec

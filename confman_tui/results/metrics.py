@@ -1,7 +1,5 @@
 """The table of a run's metrics. Comparisons, thresholds, repeats, JSON, reports and the run history read its rows."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from dataclasses import KW_ONLY, dataclass
 from functools import partial

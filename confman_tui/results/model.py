@@ -1,7 +1,5 @@
 """The result of a finished scenario, as plain frozen values."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
 from enum import StrEnum

@@ -1,7 +1,5 @@
 """Describes read-only monitoring in one line: what it observed, and its polling intervals."""
 
-from __future__ import annotations
-
 from datetime import datetime
 
 from confman_tui.cluster.health.findings.health_finding import HealthFinding, Problem

@@ -3,8 +3,6 @@
 Applying, fsync and replication overlap, so the three timings don't add up to a latency, and none is shown as a cause.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from functools import reduce
 from statistics import median

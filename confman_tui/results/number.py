@@ -1,7 +1,5 @@
 """A measured number with its unit and its certainty, and the one way to write it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from enum import StrEnum

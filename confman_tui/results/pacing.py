@@ -1,7 +1,5 @@
 """Decides whether the load itself set a run's throughput, which then says nothing of the cluster's limit."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from statistics import fmean
 

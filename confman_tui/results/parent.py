@@ -1,7 +1,5 @@
 """`ParentResult`: what the tree of results asks of a result that holds runs, such as a series or a drill."""
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections.abc import Iterable, Sequence
 from typing import ClassVar, NamedTuple, Protocol, Self

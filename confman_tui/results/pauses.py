@@ -1,7 +1,5 @@
 """What disturbs a sample of ``ab`` or a trial of ``hunt``: this program stood still, or the clock jumped."""
 
-from __future__ import annotations
-
 from enum import StrEnum
 
 from confman_tui.core.errors import Bottleneck

@@ -1,7 +1,5 @@
 """Groups related saved runs: the repeats of one run, and the steps of a series."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable
 

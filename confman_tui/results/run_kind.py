@@ -1,7 +1,5 @@
 """The kinds of saved runs."""
 
-from __future__ import annotations
-
 from enum import StrEnum
 
 

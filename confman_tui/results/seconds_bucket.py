@@ -1,7 +1,5 @@
 """Request counts and latencies aggregated over one or more seconds, for the graphs of the TUI and the reports."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping
 from dataclasses import dataclass, replace

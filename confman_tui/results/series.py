@@ -1,7 +1,5 @@
 """`RunSeries`: runs that differ in one setting."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, replace
 from itertools import chain

@@ -7,8 +7,6 @@ Its headline depends on that setting:
 - the number of keys: the *slope*, by how much latency grows with it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from itertools import pairwise
 from math import inf

@@ -1,7 +1,5 @@
 """Chooses the client stall that people are shown for a result, and tells whether it is the result's worst number."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from itertools import chain
 

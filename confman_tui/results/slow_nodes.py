@@ -1,7 +1,5 @@
 """Finds the nodes whose latency or fsync time stands out from that of the others, on the dashboard and in a result."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from statistics import median_low
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """The snapshots that nodes logged during a run, and the tail latency with and without the leader's."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Iterable
 from dataclasses import dataclass, replace

@@ -8,8 +8,6 @@ sample from 2 s to 8.5 s has the standstill. The 600 overdue requests are worked
 12 s are disturbed too. Those before 2 s and after 12 s are not.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from dataclasses import replace
 from math import inf

@@ -4,8 +4,6 @@ Each is the p50 of one scenario, since a percentile of several would follow whic
 the first in the catalogue that only writes, or only reads: ``write-1u`` and ``read-1u`` of the default scenarios.
 Numbers of different scenarios can't be compared, so each comes with its scenario's name."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from statistics import median
 

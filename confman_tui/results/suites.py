@@ -1,7 +1,5 @@
 """Groups saved runs into suites: scenarios that were started together and shared their data, as the default ones do."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from itertools import chain
 

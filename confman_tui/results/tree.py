@@ -1,8 +1,6 @@
 """A result is a tree. A leaf is one run. Repeats, each `ParentResult` and the command hold runs as their parts.
 These functions walk the tree, and replace a leaf in it."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import cast
 

@@ -6,8 +6,6 @@ result alone, so that every front end, and a saved run later, shows the same one
 A finding's ``word`` is its reason in a few words, as files store it. A *label* is the text that people see for it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from enum import StrEnum

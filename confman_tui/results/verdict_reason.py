@@ -1,7 +1,5 @@
 """`VerdictReason`: one reason of a verdict."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from confman_tui.core.errors import Reason

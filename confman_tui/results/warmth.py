@@ -1,7 +1,5 @@
 """Whether a run was measured on warm nodes. Confman's nodes are several times slower until .NET has compiled them."""
 
-from __future__ import annotations
-
 from enum import StrEnum
 
 WARMING_REQUESTS = 10_000

@@ -1,7 +1,5 @@
 """What a watch has seen when it ends."""
 
-from __future__ import annotations
-
 import msgspec
 
 from confman_tui.elections.election import Election

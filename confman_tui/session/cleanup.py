@@ -4,8 +4,6 @@ Two things can stay: keys that the cleanup did not remove, and faults on the use
 `FaultCycle` follows one fault from its injection to the node's recovery.
 """
 
-from __future__ import annotations
-
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import EXIT_DATA_LEFT_BEHIND, ClusterError
 from confman_tui.faults.injector import FaultInjector

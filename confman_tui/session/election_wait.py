@@ -1,7 +1,5 @@
 """Lets the cleanup at shutdown outlast an election, and shows that it waits for one."""
 
-from __future__ import annotations
-
 from confman_tui.cluster.states import ClusterView
 from confman_tui.core.clock import Clock
 from confman_tui.session.events import Phase, PhaseChanged, ProgressMade, Sink

@@ -1,8 +1,6 @@
 """The frozen events that the session emits; the TUI and the headless front end show nothing else. All times are seconds
 since the epoch on the program's steady clock (`confman_tui.core.clock`)."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from enum import StrEnum

@@ -6,8 +6,6 @@ user skips them, a signal arrives, or nothing has advanced for `STALL_TIMEOUT_S`
 the result can say why something was not checked. The cleanup follows in every case.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager

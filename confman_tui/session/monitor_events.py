@@ -1,8 +1,6 @@
 """The events that polling a cluster emits besides those of its timeline. They stand apart from `events`, which offers
 them too, so that `status` imports nothing about load and results."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from enum import StrEnum
 

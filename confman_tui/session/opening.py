@@ -1,7 +1,5 @@
 """Opens a session: finds or starts its cluster, begins to poll it, and prepares what runs need."""
 
-from __future__ import annotations
-
 import contextlib
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Reports the progress of seeding, reading back and cleaning up."""
 
-from __future__ import annotations
-
 from confman_tui.core.clock import Clock
 from confman_tui.session.events import Phase, ProgressMade, Sink
 

@@ -1,8 +1,6 @@
 """Replays a recorded run as a source of events, in place of a session. The live TUI starts a replay as a separate
 program (`confman-tui replay ID`), so that it neither affects the session nor takes CPU from the load."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from math import inf
 

@@ -8,8 +8,6 @@ shows that renewal: it has then applied all earlier writes. On the nodes that co
     some are missing, or have other values   they are lost
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Collection, Mapping, Sequence
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """The session's results so far: the `CommandResult`, which grows by each run and is amended by late findings."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from math import inf
 

@@ -12,8 +12,6 @@ close           last, also after an error
 Parts are stopped and closed in the reverse of the order in which they are started. All is called on the session's loop.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Coroutine, Sequence
 from typing import override

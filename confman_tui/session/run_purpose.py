@@ -1,7 +1,5 @@
 """`RunPurpose`: how a command wants its run to differ from a scenario's, beyond the load that its plan describes."""
 
-from __future__ import annotations
-
 from typing import Literal
 
 import msgspec

@@ -4,8 +4,6 @@
 headless front end runs it in its own event loop, the TUI on a separate thread (`session_thread`). Front ends never
 measure anything themselves."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import Iterator

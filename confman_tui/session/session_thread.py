@@ -8,8 +8,6 @@ The thread runs `SessionThread._main`: it makes the `Session`, begins its first 
 command that was given), waits for `quit`, and cleans up. Its last event is always the phase CLOSED.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import threading

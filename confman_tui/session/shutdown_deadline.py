@@ -1,7 +1,5 @@
 """Limits the wait for the cleanup at shutdown: it is cancelled if it stalls, and sooner if the user quits during it."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Coroutine
 from typing import Any

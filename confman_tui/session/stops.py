@@ -1,7 +1,5 @@
 """The requests to stop that a session's work waits for."""
 
-from __future__ import annotations
-
 import asyncio
 
 

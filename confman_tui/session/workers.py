@@ -1,7 +1,5 @@
 """Waits for the load workers to join, with progress events and a way to stop."""
 
-from __future__ import annotations
-
 import asyncio
 from functools import partial
 from typing import Any

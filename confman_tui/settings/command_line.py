@@ -1,7 +1,5 @@
 """Parses the command line into a command and its flags. `confman_tui.settings.resolution` parses the values."""
 
-from __future__ import annotations
-
 import re
 import shlex
 import sys

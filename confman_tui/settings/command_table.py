@@ -3,8 +3,6 @@
 Code asks a command's row, `Settings.traits`, and compares its name only to choose the function that runs it. Each flag
 in `confman_tui.settings.options` names the commands that take it, mostly by the groups that follow from the table."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import KW_ONLY, dataclass, field
 from enum import Enum, auto

@@ -8,8 +8,6 @@ A setting that does not fit the command is usually refused only as a flag (``ref
 file it is ignored, since those serve other commands too.
 """
 
-from __future__ import annotations
-
 import secrets
 from dataclasses import replace
 
@@ -17,10 +15,7 @@ from confman_tui.core.errors import UsageError
 from confman_tui.settings import scenarios, values
 from confman_tui.settings.command_table import COMMANDS, ClusterUse
 from confman_tui.settings.fault_flags import check_fault_flags
-from confman_tui.settings.faults.injection import (
-    FaultInjectionMethods,
-    can_relay,
-)
+from confman_tui.settings.faults.injection import FaultInjectionMethods, can_relay
 from confman_tui.settings.faults.kinds import fault_kind_of_drill
 from confman_tui.settings.faults.schedule import has_link_faults, parse
 from confman_tui.settings.local_cluster.demo_timing import resolve_demo_timing

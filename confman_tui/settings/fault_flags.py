@@ -1,7 +1,5 @@
 """Refuses fault flags that contradict each other, or that don't fit the cluster or the drill."""
 
-from __future__ import annotations
-
 from confman_tui.core.errors import UsageError
 from confman_tui.settings.faults.injection import (
     COMMAND_FLAGS,

@@ -1,7 +1,5 @@
 """Builds the output of ``--help`` and ``--help-all``, for the program and for each command."""
 
-from __future__ import annotations
-
 from itertools import groupby
 
 import click

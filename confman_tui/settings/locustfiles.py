@@ -1,7 +1,5 @@
 """Turns the paths of ``--locustfile`` into scenarios. The files are only imported in workers."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterable
 from dataclasses import replace

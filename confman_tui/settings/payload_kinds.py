@@ -1,7 +1,5 @@
 """The kinds of values that a run writes."""
 
-from __future__ import annotations
-
 from enum import StrEnum
 
 

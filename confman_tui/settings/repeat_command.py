@@ -3,8 +3,6 @@
 The result of a run, or of a hunt's trial, can have such a command, with which the user repeats the run.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator
 from dataclasses import replace

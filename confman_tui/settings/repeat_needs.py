@@ -1,7 +1,5 @@
 """What must be added to the command that repeats a run: secrets, and what the user did in the dashboard."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from enum import StrEnum

@@ -1,7 +1,5 @@
 """What ``--count`` can't be combined with, since something else would decide how many requests are sent."""
 
-from __future__ import annotations
-
 from confman_tui.core.errors import UsageError
 from confman_tui.settings.faults.schedule import RandomFaults, ScheduleError, ends_the_run, parse
 from confman_tui.settings.sources.origins import SettingsDraft

@@ -1,7 +1,5 @@
 """Resolves `Settings` from flags, environment, settings file and defaults, in that order of precedence."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The built-in scenarios and preset workloads. The first six scenarios reproduce Confman's own benchmarks."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Sequence

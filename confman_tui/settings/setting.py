@@ -1,7 +1,5 @@
 """The definition of a setting. The `options` package has all settings."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from dataclasses import MISSING, dataclass, field

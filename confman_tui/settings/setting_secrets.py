@@ -1,17 +1,10 @@
 """Collects the secrets in the settings and the environment, and keeps them out of the settings that are shown."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 
 from confman_tui.core.environment import user_environment
 from confman_tui.core.secret import hide, hide_in_message, hide_in_own_text, known_secrets, remember
-from confman_tui.core.text.secret_forms import (
-    remember_inherited,
-    secrets_in_command,
-    shown_text,
-    shown_variable,
-)
+from confman_tui.core.text.secret_forms import remember_inherited, secrets_in_command, shown_text, shown_variable
 from confman_tui.settings.setting import Setting
 
 _ENDPOINTS = ("nodes", "host")

@@ -1,7 +1,5 @@
 """The TUI's colour themes, and saving the last chosen theme."""
 
-from __future__ import annotations
-
 import contextlib
 from pathlib import Path
 

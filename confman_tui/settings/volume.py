@@ -1,7 +1,5 @@
 """Limits how much data seeding puts into each node, and how much of a run's writes stays there for good."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 
 from confman_tui.core.errors import UsageError

@@ -1,7 +1,5 @@
 """The secret that authenticates workers. Only the environment sets it: other users can read command lines."""
 
-from __future__ import annotations
-
 import base64
 import functools
 import re

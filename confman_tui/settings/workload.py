@@ -1,7 +1,5 @@
 """The workload model: what the users of a run send. Built-in scenarios, presets and workload files all use it."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from enum import StrEnum

@@ -1,7 +1,5 @@
 """Reads a workload file (TOML) into a `Scenario`. A field is parsed like the flag of the same name."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Collection, Mapping
 from typing import Any

@@ -1,7 +1,5 @@
 """Compares a run with the earlier run of the same scenario in the output folder."""
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Collection, Sequence
 from dataclasses import replace

@@ -1,8 +1,6 @@
 """Finds the earlier suite that a suite is compared with. All scenarios get the same one, since each suite may have
 measured another build."""
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Collection, Iterable
 from pathlib import Path

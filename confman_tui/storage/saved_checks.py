@@ -5,8 +5,6 @@ that can't be repeated stays failed, and a failure that does not come from a che
 note. A run's "family" is the steps of its series, or its repeats, or else only the run itself.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import replace

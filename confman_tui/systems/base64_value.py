@@ -1,7 +1,5 @@
 """Encodes, checks and decodes base64 values in JSON."""
 
-from __future__ import annotations
-
 from base64 import b64decode, b64encode
 from typing import Final
 

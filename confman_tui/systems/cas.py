@@ -1,7 +1,5 @@
 """The optional interfaces of a system with conditional writes: compare-and-swap, and testing the value size limit."""
 
-from __future__ import annotations
-
 from typing import NamedTuple, Protocol, runtime_checkable
 
 from confman_tui.systems.interface import HttpRequest

@@ -1,8 +1,6 @@
 """The interface of a Raft system: how requests are built, and what responses mean. Implementations do no I/O; `clients`
 and `load` send the requests. Keys live in namespaces, which are key prefixes on a system that has none."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from enum import StrEnum

@@ -1,7 +1,5 @@
 """Parses a JSON list incrementally, so that a listing of 100 MB is never in memory as a whole."""
 
-from __future__ import annotations
-
 import codecs
 import json
 from collections.abc import Callable, Iterator, Sequence

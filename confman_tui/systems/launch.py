@@ -1,8 +1,6 @@
 """Describes how to run a system's nodes as local processes (``--launch``), and has the descriptions of Confman and
 etcd. `placeholders` fills in the templates."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from enum import StrEnum

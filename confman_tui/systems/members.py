@@ -1,7 +1,5 @@
 """The optional interfaces of a system that lists its members, reports failed ones, or names the one that responds."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Protocol, runtime_checkable
 

@@ -18,8 +18,6 @@ The *relay* is a proxy that this program can put between the nodes, in order to 
 relay's port in front of the node's port ``{raft}``, and ``{proxy}`` is its SOCKS5 address.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace

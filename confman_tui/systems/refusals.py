@@ -1,7 +1,5 @@
 """Recognizes refusals on every system: responses that are about this client, and say nothing about the cluster."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from confman_tui.systems.interface import (

@@ -1,8 +1,6 @@
 """Finds a system by its reference: a built-in's name, an entry point's name or a file, followed by any options. A
 reference such as ``vault?mount=kv`` is all that another process needs to load the same system."""
 
-from __future__ import annotations
-
 import contextlib
 import inspect
 import sys

@@ -1,7 +1,5 @@
 """Tells reads from writes among requests that this program did not build, such as a locustfile's."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 

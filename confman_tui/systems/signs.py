@@ -1,7 +1,5 @@
 """Optional read-only health checks that show whether a member works. In this module, a "sign" is one such check."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field

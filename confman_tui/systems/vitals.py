@@ -1,7 +1,5 @@
 """The health data that a system reports about a member, and the limits for it. Every field is optional."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 

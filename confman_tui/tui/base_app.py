@@ -5,8 +5,6 @@ Events change two things: the `UiState` (the present, for the text panes) and th
 view, the panes get `frozen_frame`, an earlier copy, and the live state goes on being updated.
 """
 
-from __future__ import annotations
-
 import asyncio
 import os
 from collections.abc import Callable
@@ -31,11 +29,7 @@ from confman_tui.tui.keys.availability import KeyContext, why_unavailable
 from confman_tui.tui.keys.hints import KeyHint, available_key_hints
 from confman_tui.tui.keys.keymap import check_keymap, leaving_keys_to
 from confman_tui.tui.keys.places import with_fixed_places
-from confman_tui.tui.keys.table import (
-    RUN_ACTION_PREFIX,
-    KeyTable,
-    with_own_scenarios,
-)
+from confman_tui.tui.keys.table import RUN_ACTION_PREFIX, KeyTable, with_own_scenarios
 from confman_tui.tui.lag import LagMeter
 from confman_tui.tui.mailbox import Mailbox
 from confman_tui.tui.nodes.screen import NodeScreen

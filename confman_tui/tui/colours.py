@@ -1,7 +1,5 @@
 """Colours of states and messages for the panes of the dashboard; graph colours are in `charts.palette`."""
 
-from __future__ import annotations
-
 from confman_tui.cluster.states import NodeState
 from confman_tui.presentation.tables.table import Tone
 from confman_tui.session.events import Level

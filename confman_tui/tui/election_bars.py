@@ -1,7 +1,5 @@
 """Draws the phases of several elections as bars on one time scale."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from rich.cells import cell_len

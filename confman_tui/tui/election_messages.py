@@ -1,7 +1,5 @@
 """The messages with which panes and dialogs open the election view."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from math import inf

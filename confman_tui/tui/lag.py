@@ -1,7 +1,5 @@
 """Measures the TUI's event-loop lag: a busy TUI would disturb the load and falsify its latencies."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import deque
 

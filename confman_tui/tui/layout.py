@@ -1,7 +1,5 @@
 """Computes which panes the dashboard shows at a terminal size, and how many rows each gets."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 from enum import StrEnum
 from math import ceil

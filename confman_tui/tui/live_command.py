@@ -1,8 +1,6 @@
 """Runs ``drill`` and ``capacity`` in the dashboard's live views. They do exactly what they do headless, and print the
 same result once the dashboard has closed."""
 
-from __future__ import annotations
-
 from functools import partial
 
 from confman_tui import headless

@@ -8,8 +8,6 @@ The session's thread calls `Mailbox.put` for each event, and the TUI's thread ta
   view with ``news`` (the leader, a term or a node's state changed) replaces nothing, so that each state is seen.
 """
 
-from __future__ import annotations
-
 import threading
 from collections import deque
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Moves the focus between the dashboard's panes, and keeps which of them is maximised."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import ClassVar
 

@@ -1,7 +1,5 @@
 """Runs a dashboard with its session, and afterwards prints the summary, errors and the reasons for the exit code."""
 
-from __future__ import annotations
-
 import sys
 import threading
 from collections.abc import Callable, Sequence

@@ -6,8 +6,6 @@
 3. Once the cluster is shown, or at the first key, `FirstApp` imports Locust, which polling does not need.
 """
 
-from __future__ import annotations
-
 import os
 import threading
 from dataclasses import replace

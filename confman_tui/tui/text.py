@@ -1,7 +1,5 @@
 """Cleans untrusted text (from nodes, files or workers) before it is shown, and fits text to a width."""
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from collections.abc import Callable, Iterable, Sequence

@@ -2,8 +2,6 @@
 Written for Textual 8.2: importing this module raises UsageError if the installed version lacks a name that it needs,
 and `tests/tui/test_textual_hacks.py` fails where a newer version behaves differently."""
 
-from __future__ import annotations
-
 import codecs
 import io
 import re

@@ -1,7 +1,5 @@
 """Lays a result's headline out as one line of the dashboard."""
 
-from __future__ import annotations
-
 from confman_tui.presentation.page import Badge, Headline, HeadlineTopic, Tile
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.text import Part, clean

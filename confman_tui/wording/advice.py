@@ -1,7 +1,5 @@
 """The advice on a finding: that of its first statement, unless something else in its run explains it."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from functools import cache

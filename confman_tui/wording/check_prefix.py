@@ -1,7 +1,5 @@
 """What precedes the sentence of a check's finding."""
 
-from __future__ import annotations
-
 _SELF_EXPLANATORY_WHEN_FAILED = frozenset({"counters", "locustfile", "progress", "reads"})
 _SELF_EXPLANATORY = frozenset(
     {

@@ -1,7 +1,5 @@
 """The lines of a violation's example, and the advice that follows from its clue."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """The text of a finding, from its statements."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import replace
 

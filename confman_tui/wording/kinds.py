@@ -1,7 +1,6 @@
 """Finds the class of a saved statement. Every module of the core that defines a kind is imported here."""
 
 # ruff: noqa: F401
-from __future__ import annotations
 
 from collections.abc import Mapping
 

@@ -1,7 +1,5 @@
 """Says what must be added to the command that repeats a run."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from confman_tui.core.secret import HIDDEN

@@ -1,7 +1,5 @@
 """The texts of a verdict's reasons, and the sentences that saved files have on a run or a drill."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from confman_tui.clients.shown_names import NO_NAMES, NodeNames

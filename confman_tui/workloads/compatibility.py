@@ -1,7 +1,5 @@
 """Refuses a workload that a system can't run, or whose writes could not be verified."""
 
-from __future__ import annotations
-
 from confman_tui.core.errors import UsageError
 from confman_tui.core.sizes import format_size
 from confman_tui.settings.payload_kinds import PayloadKind

@@ -1,7 +1,5 @@
 """The keys of a workload: their names, and how requests choose among them. No I/O."""
 
-from __future__ import annotations
-
 import random
 import re
 from array import array

@@ -3,8 +3,6 @@
 Write downtime shows only in writes that are attempted. In a read-only scenario, or between runs, the load sends none.
 """
 
-from __future__ import annotations
-
 import asyncio
 import secrets
 from collections.abc import Awaitable, Callable, Sequence

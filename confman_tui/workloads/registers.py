@@ -1,7 +1,5 @@
 """Writes increasing numbers to a few keys (registers) during a run, and reads them back to detect stale reads."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import re

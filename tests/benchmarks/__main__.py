@@ -7,8 +7,6 @@ takes one to two hours, ``--quick`` some ten minutes with single repetitions (an
 quoted). Nothing else should run on the machine meanwhile. The exit code is 1 if a bound is missed.
 """
 
-from __future__ import annotations
-
 import argparse
 import os
 import subprocess

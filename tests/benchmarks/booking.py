@@ -7,8 +7,6 @@ write, and as the writes of ten users without think time against a server that r
 recording.
 """
 
-from __future__ import annotations
-
 import argparse
 import statistics
 import sys

@@ -1,7 +1,5 @@
 """The cluster that a benchmark measures on: one of our own, or anybody's, and what can be seen of it from outside."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import http.client

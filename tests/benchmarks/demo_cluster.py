@@ -4,8 +4,6 @@ Run as ``python -m tests.benchmarks.demo_cluster``; takes about a minute. The cl
 machine, so other load shows in the figures.
 """
 
-from __future__ import annotations
-
 import argparse
 import base64
 import os

@@ -4,8 +4,6 @@ node before, while and after 500 values of 1 MB are written, read and removed, a
     python -m tests.benchmarks.demo_memory [--values 500] [--users 10]
 """
 
-from __future__ import annotations
-
 import argparse
 import threading
 import time

@@ -10,8 +10,6 @@ together, each as a ratio to those at rest. Noise can hide a few per cent, so th
 printed too: that is the most for which it can hold the GIL.
 """
 
-from __future__ import annotations
-
 import argparse
 import contextlib
 import os

@@ -5,8 +5,6 @@
 A side of `observer_effect`, which starts it; OUT becomes a JSON file with the figures.
 """
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import json

@@ -3,8 +3,6 @@
 ``python -m tests.benchmarks.fed_screen`` in a terminal shows it; ``q`` ends it.
 """
 
-from __future__ import annotations
-
 import tempfile
 import threading
 from pathlib import Path

@@ -4,8 +4,6 @@
 relative to the time in which plotext draws the same picture's series, so that it holds on any machine.
 """
 
-from __future__ import annotations
-
 import argparse
 import statistics
 import time

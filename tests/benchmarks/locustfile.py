@@ -4,8 +4,6 @@ Each pair runs both sides on one cluster with the same keys and all users on the
 measures its own rate, so both sides are counted in the same way.
 """
 
-from __future__ import annotations
-
 import argparse
 import os
 import subprocess

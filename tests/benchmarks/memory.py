@@ -13,8 +13,6 @@ Verification of all writes begins, and ends after as many as ``--verify`` says (
 further ones cost nothing). Its answers are made up: no machine here holds a cluster with millions of entries.
 """
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import contextlib

@@ -25,8 +25,6 @@ of the same repetition, and `paired` says how many are made.
 between the first and the last whole second of its load, as the server counts them.
 """
 
-from __future__ import annotations
-
 import argparse
 import contextlib
 import json

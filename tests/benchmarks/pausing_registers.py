@@ -3,8 +3,6 @@
 For `read_check_cost`.
 """
 
-from __future__ import annotations
-
 import asyncio
 import os
 import secrets

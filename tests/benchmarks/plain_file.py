@@ -3,8 +3,6 @@
 Only a listener is added, which keeps each response time, so that exact percentiles can be compared at the end.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import random

@@ -1,7 +1,5 @@
 """Samples the CPU time of processes by what they do, so that a run's share is known afterwards."""
 
-from __future__ import annotations
-
 import contextlib
 import threading
 import time

@@ -7,8 +7,6 @@ In each round both have their 3 s, in random order (`within_run` says why). With
 asked; others are listed with the entry first, their key is taken from CONFMAN_BENCH_API_KEY.
 """
 
-from __future__ import annotations
-
 import argparse
 import os
 import sys

@@ -3,8 +3,6 @@
 For `drawing_cost`.
 """
 
-from __future__ import annotations
-
 import os
 import sys
 import time

@@ -7,8 +7,6 @@ of the thread that shares the interpreter with the load. What the load notices o
 ``headless`` and ``unkept``).
 """
 
-from __future__ import annotations
-
 import argparse
 import random
 import statistics

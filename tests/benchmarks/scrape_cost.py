@@ -6,8 +6,6 @@ In each round both have their 3 s, in random order (`within_run` says why). The 
 and the demo cluster, so its own CPU is part of the cost.
 """
 
-from __future__ import annotations
-
 import argparse
 import os
 import socket

@@ -7,8 +7,6 @@ load: for a machine on which a real run would be disturbed. The goal is 20,000 b
 carries six times that).
 """
 
-from __future__ import annotations
-
 import argparse
 import contextlib
 import fcntl

@@ -5,8 +5,6 @@ keeps each response time and the note of when it began and ended are all that it
 is in one environment variable, WATCH_COST, as JSON (`watch_cost.Task`).
 """
 
-from __future__ import annotations
-
 import json
 import os
 import random

@@ -1,7 +1,5 @@
 """A locustfile for the stock command: our user classes, our recorder, and the figures written down at the end."""
 
-from __future__ import annotations
-
 import json
 import os
 from pathlib import Path

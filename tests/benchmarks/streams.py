@@ -3,8 +3,6 @@
 python -m tests.benchmarks.streams [--count 100] [--seconds 10] [--protocol grpc]
 """
 
-from __future__ import annotations
-
 import argparse
 import tempfile
 import time

@@ -1,7 +1,5 @@
 """The program in a pseudo-terminal, as a person's terminal runs it."""
 
-from __future__ import annotations
-
 import contextlib
 import fcntl
 import os

@@ -29,8 +29,6 @@ probe writes per second are what the program's result says; "seen" are the write
 cluster itself has counted, as versions of its entries.
 """
 
-from __future__ import annotations
-
 import argparse
 import os
 import statistics

@@ -1,7 +1,5 @@
 """The sides of `watch_cost`: the stock command, and the program with and without its screen, one run each."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import math

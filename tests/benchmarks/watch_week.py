@@ -8,8 +8,6 @@ that keeps something of them is the program's own: the evidence and the diagnose
 and the recording. Then the saved watch is opened as a replay.
 """
 
-from __future__ import annotations
-
 import argparse
 import sys
 import tempfile

@@ -4,8 +4,6 @@ Two runs of the same command, one after the other, can differ by a tenth and mor
 all that is compared happens within the same minutes.
 """
 
-from __future__ import annotations
-
 import argparse
 import random
 import statistics

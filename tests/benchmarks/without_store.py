@@ -1,7 +1,5 @@
 """The program as it is, but that it keeps no runs: what `observer_effect` compares with."""
 
-from __future__ import annotations
-
 from confman_tui.__main__ import main
 from confman_tui.session.saving.run_saver import RunSaver
 

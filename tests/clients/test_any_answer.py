@@ -1,7 +1,5 @@
 """Whatever a node answers, each request ends with an answer or an error in words, and the API key goes nowhere else."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections.abc import Awaitable, Callable

@@ -1,8 +1,6 @@
 """Answers that are too large, too slow, compressed or redirect away: each is an error in words, and the API key goes
 nowhere else."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections.abc import Awaitable, Callable

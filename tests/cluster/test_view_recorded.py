@@ -1,7 +1,5 @@
 """The view of the cluster, fed with what a real Confman answered around kills and pauses."""
 
-from __future__ import annotations
-
 import pytest
 
 from confman_tui.cluster.states import Fact, FactKind, NodeState, Poll

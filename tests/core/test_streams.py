@@ -1,7 +1,5 @@
 """What is printed where the encoding lacks its characters, and terminals that can't show a screen."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """The demo cluster answers as the real Confman did: its recordings, replayed."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

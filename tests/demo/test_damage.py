@@ -1,8 +1,6 @@
 """What stands in a node's folder is whole, or the node says what is not: files damaged at any byte, cut anywhere, made
 by somebody who would have the node run something."""
 
-from __future__ import annotations
-
 import errno
 import logging
 import os

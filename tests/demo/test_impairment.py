@@ -1,7 +1,5 @@
 """Links that are up, and worse than they were: one way only, late, with losses."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 

@@ -1,7 +1,5 @@
 """Elections recorded from a real Confman, and made-up ones, in figures."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

@@ -1,7 +1,5 @@
 """A real server in a process of its own, and engines that are always closed."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import pytest

@@ -1,7 +1,5 @@
 """Answers of any kind, through the real client of the load: each ends in one event, ok or a failure with a cause."""
 
-from __future__ import annotations
-
 import gzip
 from collections import Counter
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """Nodes that mean harm: where the key goes, what counts as served, and how much and how long is read."""
 
-from __future__ import annotations
-
 import csv
 import gzip
 import json

@@ -1,8 +1,6 @@
 """A cluster of one node for the tests of a module that leave it as it was: running, without this program's data; and
 the command line in the test's own process, for what it refuses: to start a program takes a hundred times as long."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 from collections.abc import Iterator, Sequence

@@ -3,8 +3,6 @@
 Session, engine and Locust live on threads of the screen's process: none of them may hold up its end.
 """
 
-from __future__ import annotations
-
 import contextlib
 import signal
 import socket

@@ -5,8 +5,6 @@ and ``start1 N`` (N from 1 to 3) and whose nodes listen where Confman's do by de
 before the first test, warmed by a short load, and stopped at the end, whatever happens.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import pytest

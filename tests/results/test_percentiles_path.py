@@ -1,8 +1,6 @@
 """Percentiles along the whole path, from the latencies that workers report to the table, the JSON document, the screen
 and the histogram's marks: each is the value that a sort gives, to the histogram's thousandth."""
 
-from __future__ import annotations
-
 import json
 from collections import Counter
 from fractions import Fraction

@@ -1,7 +1,5 @@
 """A recording, its clock, and what stands in the session's place."""
 
-from __future__ import annotations
-
 import inspect
 from dataclasses import replace
 from typing import Any

@@ -4,8 +4,6 @@ Without the stop nothing would end, since the cluster keeps silent (or drips) fo
 own is an hour of simulated time.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 from dataclasses import replace

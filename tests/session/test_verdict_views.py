@@ -1,7 +1,5 @@
 """However a run ends, all views of it say the same state and reason, and the program ends with its code."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """How far the program and the independent observer may differ about the same outage."""
 
-from __future__ import annotations
-
 import csv
 from collections.abc import Sequence
 from datetime import datetime

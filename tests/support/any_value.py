@@ -1,7 +1,5 @@
 """Values of any type that an event holds, made from its annotations: no field keeps its default by chance."""
 
-from __future__ import annotations
-
 import random
 import typing
 from collections.abc import Callable, Mapping

@@ -3,8 +3,6 @@
 Input for tests and for measurements of the screen; no figure in it says anything about a real cluster.
 """
 
-from __future__ import annotations
-
 import random
 from collections.abc import Iterator
 from dataclasses import dataclass, replace

@@ -3,8 +3,6 @@
 It prints before it answers, as a library might. ``stubborn`` as its argument: it ignores the end of its input.
 """
 
-from __future__ import annotations
-
 import os
 import sys
 import time

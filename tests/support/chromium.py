@@ -3,8 +3,6 @@
 https://chromedevtools.github.io/devtools-protocol/: messages are JSON, each ended by a NUL.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import select

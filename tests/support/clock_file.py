@@ -4,8 +4,6 @@ gevent starts that timer from the time at which its loop last read the clock, wh
 busy machine they take more than a second, so a short run would end before its first request.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 import gevent

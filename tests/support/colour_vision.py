@@ -1,7 +1,5 @@
 """How far apart two colours look to normal and to colour-blind eyes, and how well one can be read on the other."""
 
-from __future__ import annotations
-
 # Machado, Oliveira and Fernandes, "A Physiologically-based Model for Simulation of Color Vision Deficiency", 2009:
 # their matrices for a severity of 1.0, which apply to linear RGB.
 PROTANOPIA = ((0.152286, 1.052583, -0.204868), (0.114503, 0.786281, 0.099216), (-0.003882, -0.048116, 1.051998))

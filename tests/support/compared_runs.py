@@ -1,7 +1,5 @@
 """Kept runs in a folder of results, without a cluster."""
 
-from __future__ import annotations
-
 import random
 from dataclasses import replace
 from pathlib import Path

@@ -8,8 +8,6 @@ made to misbehave. For tests and benchmarks of the load engine: what is measured
 It prints one line, its port, when it listens, and ends when its standard input is closed.
 """
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import contextlib

@@ -1,7 +1,5 @@
 """Real Consul agents on free loopback ports, from the `consul` on the PATH."""
 
-from __future__ import annotations
-
 import json
 import signal
 import subprocess

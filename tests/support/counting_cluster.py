@@ -1,7 +1,5 @@
 """Three HTTP servers on loopback that answer polls and probe writes as a test wants, and count what they are asked."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections.abc import Awaitable, Callable

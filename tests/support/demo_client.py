@@ -1,7 +1,5 @@
 """What the demo tests share: a plain HTTP client, waiting with a deadline, and asking nodes for their state."""
 
-from __future__ import annotations
-
 import http.client
 import json
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """Snapshots and log entries of a demo node, written as its Raft has them written."""
 
-from __future__ import annotations
-
 import asyncio
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Writers that note what was acknowledged, for the tests that kill nodes under them."""
 
-from __future__ import annotations
-
 import http.client
 import threading
 from collections.abc import Sequence

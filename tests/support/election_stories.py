@@ -1,7 +1,5 @@
 """Elections with events, which take the place of the one in `screen_story.election_run`."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from confman_tui.cluster.injected_fault import Fault

@@ -1,7 +1,5 @@
 """Events as files: written by the real writer, and read back."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from math import inf
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Whether a history is linearizable, by trying every order that is true to its times: the definition, and slow."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from math import inf
 from typing import Any

@@ -1,7 +1,5 @@
 """A session that records what it is asked and emits what a test gives it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 
 from confman_tui.faults.control import FaultRefusedError

@@ -1,7 +1,5 @@
 """A worker that has the token and sends what a test wants it to: a real connection, and a process nobody started."""
 
-from __future__ import annotations
-
 import queue
 import threading
 import time

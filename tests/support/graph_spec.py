@@ -1,7 +1,5 @@
 """A small graph to draw."""
 
-from __future__ import annotations
-
 from confman_tui.tui.charts.rendering.spec import GraphSpec, Layer
 
 

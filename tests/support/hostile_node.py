@@ -3,8 +3,6 @@
 What it does is a value, `Reply`, so that a test names it and hypothesis can make it up.
 """
 
-from __future__ import annotations
-
 import asyncio
 import gzip
 from collections.abc import AsyncIterator, Callable, Iterator, Mapping

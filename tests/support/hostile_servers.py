@@ -1,7 +1,5 @@
 """Servers that mean harm, on a thread of their own: each answers a request with bytes and pauses as a test says."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import threading

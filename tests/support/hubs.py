@@ -1,7 +1,5 @@
 """What lives on a gevent hub, in a test whose thread has none."""
 
-from __future__ import annotations
-
 import threading
 from collections.abc import Callable
 from concurrent.futures import Future

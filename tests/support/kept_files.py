@@ -1,7 +1,5 @@
 """All that a program left in a folder of results."""
 
-from __future__ import annotations
-
 import zlib
 from collections.abc import Iterator
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Kept runs made without a load, for tests."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A cluster of which one node gives a value that was overwritten some time ago, when a test asks for it."""
 
-from __future__ import annotations
-
 import time
 from collections import defaultdict
 

@@ -1,7 +1,5 @@
 """Things to launch: the manual's launch files, and a Confman build with a stand-in for ``dotnet``."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -1,8 +1,6 @@
 """Another program that holds a lease: ``python -m tests.support.lease_holder TIER FOLDER NODE…`` prints ``held`` or
 why not, and holds it until its stdin is closed."""
 
-from __future__ import annotations
-
 import asyncio
 import sys
 from pathlib import Path

@@ -1,7 +1,5 @@
 """What a run gives agrees with what reached the server: for one process and for workers alike."""
 
-from __future__ import annotations
-
 import csv
 from collections.abc import Sequence
 from itertools import pairwise

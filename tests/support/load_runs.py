@@ -1,7 +1,5 @@
 """Plans, runs and observers for the tests of the package `load`."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterable
 from dataclasses import replace

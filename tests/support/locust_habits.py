@@ -1,7 +1,5 @@
 """Locustfiles with a fixed number of requests, each with one habit of Locust's users, and what Locust makes of it."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 HEAD = """

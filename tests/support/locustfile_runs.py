@@ -1,7 +1,5 @@
 """Runs of a locustfile by the real engine and its workers, without a session."""
 
-from __future__ import annotations
-
 import os
 import textwrap
 from collections.abc import Callable, Iterator, Sequence

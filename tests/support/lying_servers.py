@@ -1,7 +1,5 @@
 """A whole cluster that lies: health, namespaces and entries, so that the real program runs against it."""
 
-from __future__ import annotations
-
 import asyncio
 import threading
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Metrics of nodes: recorded from the real Confman, and made up."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from confman_tui.clients.metrics.exposition import parse

@@ -1,7 +1,5 @@
 """A drill of the program, beside the observer that shares nothing with it."""
 
-from __future__ import annotations
-
 import json
 import re
 import subprocess

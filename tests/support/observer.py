@@ -17,8 +17,6 @@ also come as lines ``since until`` on standard input, while it runs). ``uncertai
 the outage may have been, as far as this observer's own attempts prove.
 """
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import contextlib

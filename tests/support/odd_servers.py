@@ -1,7 +1,5 @@
 """Servers that behave as no Confman does, on free ports of loopback."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import asynccontextmanager, suppress

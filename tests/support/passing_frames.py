@@ -6,8 +6,6 @@ is at rest. So its widgets still keep their lines from one step of a test to the
 is still found.
 """
 
-from __future__ import annotations
-
 from typing import Any
 from weakref import WeakKeyDictionary, WeakSet
 

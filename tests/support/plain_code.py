@@ -1,12 +1,12 @@
-"""A linter for four rules of this project that ruff does not have: ``python -m tests.support.plain_code [PATH...]``.
+"""A linter for five rules of this project that ruff does not have: ``python -m tests.support.plain_code [PATH...]``.
 
 - No function has a cyclomatic complexity above 20, as radon counts it (with each ``and``, ``or`` and comprehension).
 - No text, list or tuple is multiplied by a boolean.
 - Nothing is set through a chain of objects, as in ``a.b.c.d = 1``, except for the attributes of a library's objects.
 - Tasks and threads start only through the functions that supervise them, or in a ``TaskGroup`` named ``tasks``.
+- A module that imports names only for the type checker keeps its annotations as text. Textual reads the signature of
+  each callback, which would evaluate them.
 """
-
-from __future__ import annotations
 
 import argparse
 import ast
@@ -29,9 +29,14 @@ _STARTING_FUNCTIONS = {*_SUPERVISED_STARTS.values(), "_start_awaited"}
 def problems_in(source: str) -> list[tuple[int, str]]:
     """Return (line, message) for each breach of a rule."""
     tree = ast.parse(source)
-    return sorted(
-        [*_complex_functions(tree), *_boolean_factors(tree), *_chained_targets(tree), *_unsupervised_starts(tree)]
-    )
+    rules = (_complex_functions, _boolean_factors, _chained_targets, _unsupervised_starts, _undefined_annotations)
+    return sorted(problem for rule in rules for problem in rule(tree))
+
+
+def _undefined_annotations(tree: ast.AST) -> Iterator[tuple[int, str]]:
+    imported = {node.name: node.lineno for node in ast.walk(tree) if isinstance(node, ast.alias)}
+    if "TYPE_CHECKING" in imported and "annotations" not in imported:
+        yield imported["TYPE_CHECKING"], "with TYPE_CHECKING, add `from __future__ import annotations`"
 
 
 def _unsupervised_starts(node: ast.AST) -> Iterator[tuple[int, str]]:

@@ -1,7 +1,5 @@
 """Plug-ins for tests: the manual's example, and one for a small store that is unlike the built-in systems."""
 
-from __future__ import annotations
-
 import json
 import re
 import threading

@@ -1,7 +1,5 @@
 """One poll of each node, without a poller that goes on."""
 
-from __future__ import annotations
-
 import asyncio
 import ssl
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """A process that listens on a port and answers each connection with its pid; for faults on real processes."""
 
-from __future__ import annotations
-
 import socket
 import subprocess
 import sys

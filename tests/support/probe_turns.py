@@ -1,7 +1,5 @@
 """How often the probe may write beside a load: also where the machine keeps the load from writing."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from itertools import pairwise
 

@@ -1,7 +1,5 @@
 """Running the real program as a child, as a shell would: to its end, or beside the test."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import socket

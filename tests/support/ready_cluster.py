@@ -1,7 +1,5 @@
 """A demo cluster of the test's own, with a leader."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 

@@ -1,7 +1,5 @@
 """Drives a real cluster through the program that CONFMAN_REAL_CLUSTER names, and looks at it from outside."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess

@@ -1,7 +1,5 @@
 """Compares an answer with one recorded from the real Confman."""
 
-from __future__ import annotations
-
 import json
 import re
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Nodes of a cluster that only keep what is done to them, and answer like nodes that it was done to."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from confman_tui.cluster.fault_command import FaultCommand

@@ -1,7 +1,5 @@
 """A cluster that keeps what it was asked."""
 
-from __future__ import annotations
-
 from tests.support.lying_servers import Whole
 from tests.support.three_servers import Node
 

@@ -1,7 +1,5 @@
 """HTTP proxies on loopback, one in front of each node, that throttle or deny requests on demand."""
 
-from __future__ import annotations
-
 import http.client
 import threading
 import time

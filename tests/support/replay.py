@@ -1,7 +1,5 @@
 """Recorded answers of a real cluster, replayed through the real view, stream and meter. Times are the recording's."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """What the tests of the replay share: its screen over a file of events, with a clock that is a value."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from dataclasses import dataclass

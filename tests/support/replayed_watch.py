@@ -1,7 +1,5 @@
 """Recorded polls, played through the monitor of a real session, with the time as a value."""
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import dataclass, field, replace
 

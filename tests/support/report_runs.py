@@ -1,7 +1,5 @@
 """Kept runs with a whole minute of seconds, an election and latencies, made without a load, for reports."""
 
-from __future__ import annotations
-
 import random
 from collections import Counter
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Results, their parts and the settings they were made with, for tests."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from copy import deepcopy
 from dataclasses import replace

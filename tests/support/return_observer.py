@@ -10,8 +10,6 @@ all of it as JSON, times in seconds since the epoch of this machine's wall clock
      "reads": [[node, sent, answered, number], …], "acknowledged": [[at, number], …]}
 """
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import json

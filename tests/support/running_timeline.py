@@ -1,7 +1,5 @@
 """The timeline of a run that goes on, in the run's own folder."""
 
-from __future__ import annotations
-
 import csv
 from pathlib import Path
 

@@ -1,8 +1,6 @@
 """SciPy for the tests that hold this arithmetic to it: imported by the processes that run them, and by no other, since
 it takes a second and every process of the suite imports every module of tests."""
 
-from __future__ import annotations
-
 from types import ModuleType
 
 import pytest

@@ -1,7 +1,5 @@
 """Scores the diagnosis of recorded elections whose cause is known. Each cause has the same weight."""
 
-from __future__ import annotations
-
 import lzma
 from collections import defaultdict
 from collections.abc import Iterator, Sequence

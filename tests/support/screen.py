@@ -1,7 +1,5 @@
 """What the tests of the screen share: an app over a fake session, with a clock that is a value."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import AsyncIterator, Iterable
 from contextlib import asynccontextmanager, nullcontext

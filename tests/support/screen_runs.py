@@ -1,7 +1,5 @@
 """Kept runs as the program leaves them, made in milliseconds: folders with figures and events, and no load."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import replace
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Events of a made-up session, the same each time: a run of write-10u in which the leader is killed."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """What a test wants of a session without a screen: its settings, and the events that it emits."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 

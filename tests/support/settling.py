@@ -5,8 +5,6 @@ was given none, and where there is nothing to do each key costs two such naps. T
 ready in it when all tasks wait for a timer, a process or a message.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from typing import Any, cast

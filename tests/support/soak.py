@@ -6,8 +6,6 @@ minute (``--repeat``), and before each of them the data is put back to the seede
 same in each.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import random

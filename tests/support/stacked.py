@@ -1,7 +1,5 @@
 """Draws the timeline with its graphs without an app, and makes loads whose every request is known."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 from confman_tui.clients.failure_causes import Cause

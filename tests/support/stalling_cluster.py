@@ -1,7 +1,5 @@
 """A whole cluster that takes connections and stops answering: nothing ever comes, or a byte now and then for ever."""
 
-from __future__ import annotations
-
 import asyncio
 import threading
 from collections.abc import Callable

@@ -4,8 +4,6 @@ What runs on it may take as long as it likes: on a busy machine, too, a timer ri
 and clients on the same loop: what another process does takes no time here.
 """
 
-from __future__ import annotations
-
 import asyncio
 import selectors
 import socket

@@ -1,7 +1,5 @@
 """The stock ``locust`` command that the benchmarks compare this program with."""
 
-from __future__ import annotations
-
 import sys
 from pathlib import Path
 

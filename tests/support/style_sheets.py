@@ -4,8 +4,6 @@ Textual keeps them for as long as an app lives, and takes a third of the time in
 here hundreds come up in one process. What is parsed depends on the text and on the theme's variables alone.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from textual.css.stylesheet import Stylesheet

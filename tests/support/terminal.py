@@ -1,7 +1,5 @@
 """The real program on a terminal of its own: a pseudo-terminal of 120×40."""
 
-from __future__ import annotations
-
 import contextlib
 import fcntl
 import json

@@ -3,8 +3,6 @@
 Shared memory instead of Raft: what is tested with it is whether the program notices what such a cluster does wrong.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections.abc import Callable

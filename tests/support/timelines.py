@@ -4,8 +4,6 @@ They hold changes only, so each answer is repeated until the next change. A paus
 signal on, whatever the recording prober's own deadline of 2 s made of it.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator, Sequence
 from pathlib import Path

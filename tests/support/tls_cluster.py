@@ -1,7 +1,5 @@
 """A demo cluster whose nodes speak TLS, behind a CA of the test's own."""
 
-from __future__ import annotations
-
 import asyncio
 import ssl
 from collections.abc import Iterator

@@ -3,8 +3,6 @@
 Started by `tests.support.tls_cluster` only.
 """
 
-from __future__ import annotations
-
 import functools
 import sys
 

@@ -1,7 +1,5 @@
 """A stand-in cluster with the troubles that a real Confman was seen to have."""
 
-from __future__ import annotations
-
 import asyncio
 
 from tests.support.lying_servers import Whole

@@ -1,7 +1,5 @@
 """Real Vault servers with Raft storage on free loopback ports, from the `vault` on the PATH."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 from collections.abc import Iterator

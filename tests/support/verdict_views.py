@@ -1,7 +1,5 @@
 """What each view of a kept run says of how it ended."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -1,7 +1,5 @@
 """Waiting for a condition. Deadlines only end a test that would hang: no test is about how soon they are met."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Simulates closed-loop users, and counts their requests with the real recorder and stall meter."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 
 from confman_tui.clients.failure_causes import Cause

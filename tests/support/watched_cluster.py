@@ -1,7 +1,5 @@
 """A cluster that is polled as the program does it, and a client beside."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager

@@ -1,7 +1,5 @@
 """Every dialog can be read to its end at every size, by keys and by the wheel, and takes the keys that it shows."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
 
 import pytest

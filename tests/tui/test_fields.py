@@ -1,7 +1,5 @@
 """A value is read alike wherever it is typed: as a flag, in the environment, in the settings file and in a dialog."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 

@@ -8,8 +8,6 @@ The targets are taken from the first reports that have them, and then stay, beca
 indexes. They are taken anew when the leader changes: while there is no leader, perhaps no node knows what is committed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Mapping
 
 from confman_tui.checks.durability.patience import CatchUp, NodeStanding

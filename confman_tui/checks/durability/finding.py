@@ -1,7 +1,5 @@
 """Turns the result of reading a run's writes back into the durability check's `Finding`."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from confman_tui.clients.shown_names import NO_NAMES, NodeNames

@@ -1,8 +1,6 @@
 """`KeySlice`: a batch of keys to verify. `slices` makes the batches from the log, and `node_reader` fills in what the
 nodes return."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 
 import msgspec

@@ -6,8 +6,6 @@ The session hands each verified run to `RefusedWrites.add_run`, which keeps only
 `RefusedWrites.reread` at those moments. No node is waited for: a refused value on any one node is proof.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Collection, Sequence
 from contextlib import aclosing

@@ -6,8 +6,6 @@ long as `patience` allows is *dropped*: it is not read again, and counts as unre
 promptly.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import Counter
 from collections.abc import AsyncGenerator, Awaitable, Callable, Collection, Iterable, Iterator, Sequence

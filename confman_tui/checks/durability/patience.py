@@ -24,8 +24,6 @@ right at once. B and C lack a key and a counter. B is CONFIRMED, so at 25 s it h
 has until 60 s, and gets both at 40 s. Then the counters are read. B has had its 5 s, so a second read decides.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Collection, Mapping
 from dataclasses import dataclass

@@ -5,8 +5,6 @@ history as `Kind.VERIFY` operations, with flags in their ``revision`` field. So 
 to check it again without the cluster.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import replace
 from itertools import groupby

@@ -11,8 +11,6 @@ that has lost a write goes unnoticed. What can be done about that depends on the
 - Any other plug-in, such as Vault: each node gets ordinary reads, and it is not known whose copy they return.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncGenerator, Awaitable, Collection
 from contextlib import suppress

@@ -17,8 +17,6 @@ So lost, diverged and phantom writes count however few nodes were read, while *d
 node a missing write proves nothing, but a present write does.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from enum import Enum

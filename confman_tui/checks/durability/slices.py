@@ -1,8 +1,6 @@
 """Divides a namespace's recorded writes into slices (batches of keys, with their expected values) for verification.
 Logs have millions of writes, so the functions yield to the event loop now and then."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 from collections.abc import AsyncGenerator, Collection, Iterable, Mapping

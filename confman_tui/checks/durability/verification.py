@@ -7,8 +7,6 @@ while their nodes may still catch up, and then counts them.
 An indeterminate write that any node has counts as recovered. A refused write that any node has is called a phantom.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Collection, Mapping, Sequence
 from contextlib import aclosing

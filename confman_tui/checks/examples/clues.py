@@ -4,8 +4,6 @@ For example, a lost write was acknowledged by a node that was isolated at the ti
 lack the write in the end. An *absence* is a fault that takes a node out of the cluster, such as a kill or an isolation.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from math import inf, nextafter
 

@@ -1,7 +1,5 @@
 """Builds the example of a lost or doubled update, or of a counter that differs between the nodes."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from heapq import nsmallest

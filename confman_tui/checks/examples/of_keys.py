@@ -4,8 +4,6 @@ The durability check may find thousands of wrong keys, but a person reads only o
 which picks one and lists its writes, with what each node returned. A *digest* is the hash that stands for a value.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 

@@ -6,8 +6,6 @@ such as a newer write that was already acknowledged. A *clue* proves nothing: it
 to look for the cause, such as that the node was cut off during the read.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Sequence
 from dataclasses import replace

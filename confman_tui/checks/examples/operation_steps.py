@@ -1,7 +1,5 @@
 """Turns a key's operations into the steps of its example."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Collection, Iterable
 

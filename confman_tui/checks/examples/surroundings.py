@@ -17,8 +17,6 @@ Example: a put is sent at 1.50 s, its node is killed at 1.53 s, and the response
 The put is shown at 1.50 s.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 from math import inf

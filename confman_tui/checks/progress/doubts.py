@@ -3,8 +3,6 @@
 A *doubt* is something that the store has yet to show, such as "n3 catches up". The package's docstring has the model.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from dataclasses import dataclass
 from functools import cached_property

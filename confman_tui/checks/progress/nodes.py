@@ -3,8 +3,6 @@
 A node's position is its applied index. If it reports none, it is the marker that it returns: a key to which the check
 writes rising numbers. Reading the marker also shows a node whose status is fine, but which serves no client."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 

@@ -4,8 +4,6 @@ Example: after a restart, a store serves gets and puts, but responds to every de
 nodes catch up, so only this rule notices. A kind that has never worked is not checked.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from confman_tui.checks.progress.doubts import Attempt, Doubt, Situation

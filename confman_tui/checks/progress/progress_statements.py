@@ -1,7 +1,5 @@
 """What can be stated about a store's progress. Texts name nodes by their base URLs."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from enum import StrEnum
 

@@ -5,8 +5,6 @@ a *suspect*. The next restart could cure a stuck node and so hide the bug. There
 waits until the suspects have recovered or have run out of time. The package's docstring has the model.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator
 from math import inf
 from typing import NamedTuple

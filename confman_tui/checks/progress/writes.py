@@ -5,8 +5,6 @@ paused and later resumed, the clock of (B, C) runs throughout, and those of (A, 
 acknowledged write ends all doubts that began before it, and new ones begin at once.
 """
 
-from __future__ import annotations
-
 from math import inf
 
 from confman_tui.checks.progress.doubts import Attempt, Doubt, Situation

@@ -15,8 +15,6 @@ The operations come from `confman_tui.workloads.registers`: one writer stores ri
 node reads them. So a lower number is an older value, and 0 stands for a key that does not exist yet.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
 from collections import Counter, defaultdict
 from collections.abc import Callable, Sequence

@@ -6,8 +6,6 @@ Example: A serves nothing from 0 to 10 s, and B and C serve nothing from 0 to 2 
 cluster, and count for no node. So A was unavailable for 8 s, and B and C not at all.
 """
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass

@@ -9,8 +9,6 @@ Example: write 1 ends, then write 2 begins and ends, then a read returns 1. The 
 source, the anomaly is ``OVERWRITTEN``, and write 2 is the witness.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from enum import StrEnum
 from math import inf

@@ -1,7 +1,5 @@
 """Checks the register reads of a run for staleness and linearizability, and formats stale reads as text."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import islice

@@ -8,8 +8,6 @@ Python's ``ssl`` decodes only certificates that it has verified, so this module 
 A regular expression finds the validity, and thereby its two neighbours.
 """
 
-from __future__ import annotations
-
 import asyncio
 import re
 import ssl

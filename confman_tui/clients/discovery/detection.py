@@ -7,8 +7,6 @@ The first node that responds in a system's own format decides. If no node does, 
 - No node responded. The system stays unknown.
 """
 
-from __future__ import annotations
-
 import asyncio
 import ssl
 from collections.abc import Iterable, Sequence

@@ -4,8 +4,6 @@ Only that endpoint is contacted, without a password or token. The requests bypas
 may be TLS, HTTP/2 or nothing at all.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import re

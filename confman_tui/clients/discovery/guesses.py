@@ -7,8 +7,6 @@ Anything may listen on such a port. Each endpoint is asked for its status withou
 - *Unverified*: it is silent, fails, or does not tell its cluster. It may be a member, so the member list decides.
 """
 
-from __future__ import annotations
-
 import asyncio
 import ssl
 from collections.abc import Sequence

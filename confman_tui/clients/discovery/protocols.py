@@ -4,8 +4,6 @@ With ``--protocol auto``, everything uses one protocol if any endpoint lacks the
 ``--enable-grpc-gateway=false`` and ``--listen-client-http-urls``, and with certificates that the gateway refuses.
 """
 
-from __future__ import annotations
-
 import asyncio
 import re
 import ssl

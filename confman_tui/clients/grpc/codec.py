@@ -1,7 +1,5 @@
 """Converts etcd's messages between protobuf and the gateway's JSON, faster than ``json_format``. No I/O."""
 
-from __future__ import annotations
-
 from binascii import a2b_base64
 from collections.abc import Callable, Sequence
 from typing import Any, Final

@@ -15,8 +15,6 @@ that of the stream. The receiver widens them with WINDOW_UPDATE frames. What doe
 `Channel.start` and `Channel.receive` run for every request, so they are not split into further calls.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from functools import lru_cache
 from struct import Struct

@@ -1,7 +1,5 @@
 """Emulates etcd's JSON gateway in the client: turns JSON requests into gRPC calls, and results into JSON. No I/O."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Final
 

@@ -11,8 +11,6 @@ Most responses are returned whole, when their call ends. A stream, such as a wat
 early, with a `_StreamedBody` that goes on reading.
 """
 
-from __future__ import annotations
-
 import asyncio
 import ssl
 from collections.abc import AsyncIterator, Callable, Iterator

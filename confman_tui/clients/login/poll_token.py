@@ -10,8 +10,6 @@ etcd from 3.6 on wants a token for its status, and that makes three cases differ
 - A login needs a quorum, so it may hang although the member has a leader.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Mapping
 from enum import Enum, auto

@@ -1,7 +1,5 @@
 """Sends a client's logins, so that a member that can't log anybody in holds up no request to another member."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import defaultdict
 from collections.abc import AsyncIterator, Awaitable, Callable, Mapping

@@ -1,7 +1,5 @@
 """What a node did between two scrapes of its cumulative metrics, and the sum over several scrapes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass
 from functools import reduce

@@ -3,8 +3,6 @@
 Prometheus' parser takes 20 µs per line, so it gets only the lines that are used, limited in number and length.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter, defaultdict
 from collections.abc import Mapping, Sequence

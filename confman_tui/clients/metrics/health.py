@@ -4,8 +4,6 @@ The fsync histogram is cumulative since the node started. To get the p99 of rece
 the last `FSYNC_WINDOW_S`, and subtract the oldest from the newest.
 """
 
-from __future__ import annotations
-
 import re
 from collections import deque
 from collections.abc import Iterator

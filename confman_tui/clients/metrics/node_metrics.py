@@ -5,8 +5,6 @@ the node view's grid, the graphs and ``timeline.csv`` show each row of `NODE_MET
 is also parsed, subtracted and summed by its row, and is in a run's ``node_metrics``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import KW_ONLY, dataclass
 from enum import Enum, auto

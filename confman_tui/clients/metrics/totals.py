@@ -1,7 +1,5 @@
 """A node's counters and histograms at one moment, and the difference between two moments. No I/O."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """Counts the write acknowledgements of the last 180 s in bins of 100 ms. No I/O."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections import Counter
 from collections.abc import Iterable, Mapping

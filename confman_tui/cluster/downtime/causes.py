@@ -4,8 +4,6 @@ A downtime's *reason* describes how it ended. If a leader had led for long enoug
 it decide between refused and slow. Otherwise the polls tell why no leader was seen. `parts` gives all causes in order.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from dataclasses import replace
 from itertools import pairwise

@@ -1,7 +1,5 @@
 """Tells whether an unreachable leader or cluster gave no response, or responded with errors. No I/O."""
 
-from __future__ import annotations
-
 from collections import deque
 from dataclasses import replace
 from itertools import pairwise

@@ -21,8 +21,6 @@ The lower bound of the length runs from the latest start to the earliest end. Th
 two, plus 10 ms at each edge, which is the most that another client would see if it writes every 10 ms.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from math import inf

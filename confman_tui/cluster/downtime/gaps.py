@@ -12,8 +12,6 @@ Nor is this program's own stall: only the rest of a gap counts, and is a lower b
 stall until another process attempts a write.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import pairwise

@@ -1,7 +1,5 @@
 """A write downtime with its uncertainty, and what it proves about a limit."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import NamedTuple
 

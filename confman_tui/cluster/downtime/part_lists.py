@@ -1,7 +1,5 @@
 """Cuts, adds up and words the parts of write downtime."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 

@@ -18,8 +18,6 @@ Example: writes time out from 0 s. The leader misses a poll at 20 s and at 61 s,
 65.7 s, and acknowledges a write at 66 s. The parts are 61 s of slow writes, and 5 s without a leader.
 """
 
-from __future__ import annotations
-
 from collections import Counter, deque
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace

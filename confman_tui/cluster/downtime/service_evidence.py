@@ -3,8 +3,6 @@
 The node of a failed write matters: users that keep trying a dead leader prove nothing about the next leader.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right, insort
 from collections import defaultdict
 from collections.abc import Iterator

@@ -1,8 +1,6 @@
 """Summaries of writes in slots of 20 ms. A summary holds only counts, minima and maxima, so it does not depend on the
 order in which the writes are reported, and its size does not depend on their rate. No I/O."""
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right, insort
 from collections.abc import Iterator, Sequence
 from math import floor, isinf

@@ -1,7 +1,5 @@
 """Computes what was usual before a gap between acknowledged writes: the gaps, and the writes' latency. No I/O."""
 
-from __future__ import annotations
-
 from itertools import pairwise
 from statistics import median
 

@@ -1,7 +1,5 @@
 """Finds the times in which no write tested the cluster, so that any downtime in them went unnoticed. No I/O."""
 
-from __future__ import annotations
-
 from collections import deque
 from math import inf
 

@@ -1,7 +1,5 @@
 """What is known of the recent writes and polls. It decides nothing: `gaps` does that. No I/O."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from itertools import islice
 from math import inf

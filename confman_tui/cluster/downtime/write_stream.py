@@ -4,8 +4,6 @@ The engine's and the session's threads report writes, which only appends to a qu
 computation happens in `WriteStream.drain`, on the session's thread.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from math import inf

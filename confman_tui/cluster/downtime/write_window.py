@@ -1,7 +1,5 @@
 """The data classes of write downtime."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from enum import StrEnum
 

@@ -13,8 +13,6 @@ Members are polled at different moments, and may lag, so their polls often diffe
 "fails" from "unknown", and this module counts both as not serving.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from itertools import combinations, permutations

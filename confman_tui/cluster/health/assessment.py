@@ -10,8 +10,6 @@ Much of the evidence has three values: True, False, and None for unknown. So ``i
 and ``is not False`` means "may work".
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import replace
 from functools import cache

@@ -4,8 +4,6 @@ If an endpoint is a load balancer, each poll of it may reach another member. The
 so that a member without an endpoint of its own still gets a health, for as long as the balancer routes polls to it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
 from math import inf

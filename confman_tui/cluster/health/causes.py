@@ -5,8 +5,6 @@ Most findings are a subject and a predicate, and those with the same predicate s
 "B is down" become "each of A, B is down".
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Sequence
 from typing import NamedTuple
 

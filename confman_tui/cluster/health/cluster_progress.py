@@ -1,7 +1,5 @@
 """Does the cluster's log move? Chooses the log that members are compared with, and asks each for waiting writes."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from math import inf
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """A member's recent counts of committed entries. Pure."""
 
-from __future__ import annotations
-
 from collections import deque
 from math import inf
 from typing import Final, NamedTuple

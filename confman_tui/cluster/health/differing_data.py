@@ -1,7 +1,5 @@
 """Remembers the nodes on which a check has found other data than on the rest. No poll shows that."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 import msgspec

@@ -5,8 +5,6 @@ leader also logs errors for as long as a follower is down. Such an error is *exc
 out of its peers' reach: it does not work, is not observed, or has a cut link.
 """
 
-from __future__ import annotations
-
 import re
 from math import inf
 

@@ -1,7 +1,5 @@
 """Replaces the advice on health findings that follow from this program's own faults: nothing is there to repair."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

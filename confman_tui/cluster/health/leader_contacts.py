@@ -3,8 +3,6 @@
 On a quiet cluster nothing else shows it: a follower that came back at another address names its leader, forwards
 requests, and has applied the whole log."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from math import inf

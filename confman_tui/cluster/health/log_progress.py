@@ -12,8 +12,6 @@ A member that stays behind without moving for `STALLED_S` is stalled. One that h
 snapshot, which looks the same, so it is only *catching up* until it has stood still for `CATCH_UP_S`.
 """
 
-from __future__ import annotations
-
 from enum import Enum, auto
 from math import inf
 from typing import Final, NamedTuple

@@ -2,8 +2,6 @@
 
 A member with an endpoint is assessed by its own polls and metrics. Of one without, we know only what its peers say."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from math import inf

@@ -1,7 +1,5 @@
 """Chooses the name by which each node is shown."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Iterable, Sequence
 

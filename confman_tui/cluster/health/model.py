@@ -4,8 +4,6 @@ A member's health rests on five *signals* (`HEALTH_SIGNALS`), each of which is t
 one problem or limitation to tell the user about. The worst finding decides the cluster's `Health`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from enum import StrEnum

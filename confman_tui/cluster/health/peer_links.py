@@ -1,7 +1,5 @@
 """Derives the state of the links between voters from their metrics and from injected faults. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from math import inf

@@ -5,8 +5,6 @@ problem (`HealthFinding.key`), however often that comes and goes. A finding is "
 has it.
 """
 
-from __future__ import annotations
-
 from copy import copy
 from dataclasses import dataclass, replace
 

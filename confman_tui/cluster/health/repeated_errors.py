@@ -11,8 +11,6 @@ Examples, by the seconds at which the error is logged:
     0, 6, 12, each at a kill or an election    none: it follows from those
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 import msgspec

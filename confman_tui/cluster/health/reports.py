@@ -4,8 +4,6 @@ A *poll* asks a node for its status, and a *scrape* reads its metrics. A *check*
 whether it serves. *Vitals* are the numbers in a status, such as the applied index.
 """
 
-from __future__ import annotations
-
 from math import inf
 
 import msgspec

@@ -1,7 +1,5 @@
 """Health findings on alarms, exceeded limits, certificates, versions, the voter count, and what was not checked."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 
 from confman_tui.clients.discovery.certificates import Expiry

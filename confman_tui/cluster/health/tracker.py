@@ -10,8 +10,6 @@ and a view of the cluster, `HealthTracker.assess` works out:
 4. whether that is settled, or evidence that is still to come may change it.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The finding that the cluster's state is unknown, because the user gave the addresses of followers only. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 
 from confman_tui.cluster.health.findings.health_finding import HealthFinding

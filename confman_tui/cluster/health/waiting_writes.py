@@ -8,8 +8,6 @@ The cluster is unavailable if signs of such writes last for `STALLED_S`, while n
   cluster is merely idle. So after an election, and on followers, they count only from the first new proposal.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from enum import Enum, auto
 from math import inf

@@ -4,8 +4,6 @@ On a cluster with authentication, the member list and a node's status need a log
 quorum is already lost when this program starts, the nodes say only that they have no leader (`Poll.lacks_status`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 from confman_tui.cluster.health.findings.health_finding import HealthFinding

@@ -1,7 +1,5 @@
 """Stores each node's recent activity, as spans between two scrapes of its metrics. No I/O."""
 
-from __future__ import annotations
-
 from collections import defaultdict, deque
 from collections.abc import Iterable
 from functools import partial

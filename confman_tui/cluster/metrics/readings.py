@@ -1,7 +1,5 @@
 """Reads any of a node's metrics, whatever its source."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from confman_tui.clients.metrics.activity import Durations, NodeActivity

@@ -8,8 +8,6 @@ term, and its scrape at 19.5 s has lower counters. That is a restart, and the cl
 come by 24 s, nothing would wait for it any longer, and the time would only count as not observed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 

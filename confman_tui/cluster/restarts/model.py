@@ -1,7 +1,5 @@
 """The record of a restart of the whole cluster. Times are epoch seconds on the program's steady clock."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from enum import StrEnum
 

@@ -1,7 +1,5 @@
 """The one pipe through which all supervised children pass their unexpected exceptions to the program."""
 
-from __future__ import annotations
-
 import functools
 import os
 import sys

@@ -1,7 +1,5 @@
 """The child's side of a child process: makes the child exit when its parent does, and reserves stdout for messages."""
 
-from __future__ import annotations
-
 import contextlib
 import ctypes
 import os

@@ -1,7 +1,5 @@
 """Replaces a file so that a failed write or a kill leaves either its old or its new content."""
 
-from __future__ import annotations
-
 import errno
 import os
 import shutil

@@ -1,7 +1,5 @@
 """Measures how busy the usable cores are, and divides their use between this program, the nodes and other programs."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 import msgspec

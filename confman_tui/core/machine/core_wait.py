@@ -1,7 +1,5 @@
 """Reads how long threads were ready to run but had no core, which their CPU use alone does not show. Linux only."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from math import inf
 from pathlib import Path

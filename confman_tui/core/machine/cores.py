@@ -1,7 +1,5 @@
 """The cores that this process may use: its CPU affinity, and the quota of its cgroup."""
 
-from __future__ import annotations
-
 import os
 import sys
 from contextlib import suppress

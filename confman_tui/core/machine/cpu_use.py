@@ -1,7 +1,5 @@
 """Who uses the CPU that this program may use, and whether they fill it. No I/O."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from dataclasses import dataclass, fields
 

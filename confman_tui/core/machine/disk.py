@@ -4,8 +4,6 @@ Someone else may have created a node's folder. So symbolic links are not followe
 and nothing outside the folder is read or written.
 """
 
-from __future__ import annotations
-
 import errno
 import os
 import stat

@@ -1,7 +1,5 @@
 """Tells folders on a disk from those in memory, where fsync costs nothing."""
 
-from __future__ import annotations
-
 import os
 import tempfile
 from pathlib import Path

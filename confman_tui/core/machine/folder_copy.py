@@ -1,7 +1,5 @@
 """A copy of a running node's folder that only its owner can read, and that can be brought up to date."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable, Collection
 from contextlib import suppress

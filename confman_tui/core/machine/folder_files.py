@@ -1,7 +1,5 @@
 """Lists and opens the files that belong to a node's folder alone, without ever reaching a file outside it."""
 
-from __future__ import annotations
-
 import os
 import stat
 from collections import Counter

@@ -1,7 +1,5 @@
 """Brings back a file that somebody removed while we were writing it, as ``git clean`` does with the output folder."""
 
-from __future__ import annotations
-
 import shutil
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Recognises failures caused by a resource limit of this machine, rather than by the cluster or by a bug."""
 
-from __future__ import annotations
-
 import errno
 import socket
 import ssl

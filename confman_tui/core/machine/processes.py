@@ -1,7 +1,5 @@
 """Checks whether a local process exists and when it started, even on systems without ``/proc``."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

@@ -4,8 +4,6 @@ Linux tells any user which these are: its ``FIEMAP`` ioctl marks them as not yet
 written. An overwrite of a block that is on the disk does not show.
 """
 
-from __future__ import annotations
-
 import fcntl
 import os
 import struct

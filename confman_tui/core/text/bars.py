@@ -1,7 +1,5 @@
 """A progress bar as text."""
 
-from __future__ import annotations
-
 BAR_WIDTH = 20
 
 

@@ -1,7 +1,5 @@
 """Measures, pads and wraps text by terminal cells, of which a CJK character takes two."""
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from collections.abc import Iterable

@@ -7,8 +7,6 @@ A command is quoted in many sentences, which go to both. So `shown_command` reme
 those who save a text pass it through `without_commands`.
 """
 
-from __future__ import annotations
-
 import json
 import re
 import shlex

@@ -1,7 +1,5 @@
 """Decodes the text files that users give us: UTF-8, with or without a byte order mark."""
 
-from __future__ import annotations
-
 
 class NotUtf8Error(ValueError):
     """A file has another encoding. The message goes after the file's name."""

@@ -1,7 +1,5 @@
 """Replaces glyphs that a terminal can't show with distinguishable ones, one for one so that columns stay aligned."""
 
-from __future__ import annotations
-
 import os
 import unicodedata
 from typing import TextIO

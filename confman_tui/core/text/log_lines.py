@@ -1,7 +1,5 @@
 """Recognizes the level, time and message of a line in a server's log, in the formats that Raft servers use."""
 
-from __future__ import annotations
-
 import contextlib
 import re
 from datetime import datetime

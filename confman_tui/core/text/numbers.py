@@ -19,8 +19,6 @@ Choose a duration's format by its purpose:
 What a user types, such as ``--faults``, is written back by the module that parses it, in `settings`.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Mapping
 from datetime import datetime

@@ -8,8 +8,6 @@ The patterns first find "spans": the places in a text where a secret stands. Tho
   leave out what would match ordinary text: short values, words such as ``true``, and paths.
 """
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Writes a command as one line for a shell."""
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Iterable
 

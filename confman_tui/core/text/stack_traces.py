@@ -4,8 +4,6 @@ Frames are hidden and left out of quotations. So a line counts as one only if it
 line is a message, however it is indented.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 

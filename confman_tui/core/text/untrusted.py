@@ -1,7 +1,5 @@
 """Makes another program's text fit to be shown."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from confman_tui.core.secret import hide

@@ -1,7 +1,5 @@
 """Logs a node's part in elections, which PySyncObj does not. ``elections/raft_logs/demo.py`` reads these lines."""
 
-from __future__ import annotations
-
 import logging
 
 from confman_tui.demo.raft.log_matching import Message

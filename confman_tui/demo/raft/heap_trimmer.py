@@ -2,8 +2,6 @@
 held large values would never shrink. Mapping large blocks one by one (``M_MMAP_THRESHOLD``) would return them at once,
 but doubles the CPU time of writes of 1 MB. Trimming the heap now and then costs next to nothing."""
 
-from __future__ import annotations
-
 import ctypes
 from collections.abc import Callable
 from contextlib import suppress

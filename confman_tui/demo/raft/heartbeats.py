@@ -1,8 +1,6 @@
 """Measures how long followers take to respond to the leader's heartbeats. Messages and responses carry their round's
 number in the field `ROUND_FIELD`, because they can be lost or late."""
 
-from __future__ import annotations
-
 from typing import Final
 
 import msgspec

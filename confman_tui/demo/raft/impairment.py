@@ -4,8 +4,6 @@ The links are streams, like TCP, which lose nothing by themselves. Here whole me
 tolerates. To silence one direction, all its messages are dropped.
 """
 
-from __future__ import annotations
-
 import asyncio
 import random
 from collections import deque

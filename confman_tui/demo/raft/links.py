@@ -5,8 +5,6 @@ their HTTP ports are, and the folder's permissions keep other users out. Each no
 node for its own messages, so each direction keeps its order. Nothing polls: a message is handled when it arrives.
 """
 
-from __future__ import annotations
-
 import asyncio
 import pickle
 import struct

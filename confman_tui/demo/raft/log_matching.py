@@ -6,8 +6,6 @@ follower that is killed between truncating and appending then lacks entries that
 truncates only on a conflict, and these functions rewrite each message so that PySyncObj does too.
 """
 
-from __future__ import annotations
-
 import io
 import pickle
 from typing import Any, NamedTuple, Protocol

@@ -1,7 +1,5 @@
 """A demo node's Raft metrics, served at ``/metrics`` under Confman's names."""
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping

@@ -5,8 +5,6 @@ tick happens only when there is something to do (a message, a write, a deadline)
 node uses no CPU.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import os

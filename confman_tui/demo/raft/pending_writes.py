@@ -1,7 +1,5 @@
 """Writes that wait for their commit on this node."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 

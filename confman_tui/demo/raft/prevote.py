@@ -5,8 +5,6 @@ it, a majority must confirm that they too have not heard from a leader for the s
 node's log is at least as complete as theirs (Ongaro's thesis, section 9.6). Pre-vote also keeps terms from rising
 while a majority is unreachable."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from pysyncobj.node import Node

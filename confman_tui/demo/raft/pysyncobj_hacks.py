@@ -5,8 +5,6 @@ journal and its snapshots itself. Each workaround becomes unnecessary once PySyn
 Outside this module, only our subclasses of `Transport` and `Journal` use private names: those of their base classes.
 """
 
-from __future__ import annotations
-
 import _socket
 import socket
 from typing import Any, Final

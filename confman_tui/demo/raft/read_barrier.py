@@ -3,8 +3,6 @@ The leader reads at once while it has its lease (recent responses from a majorit
 commit index, and waits until it has applied that entry. Without a leader, or without a response in time, the read uses
 the node's current data ("stale", Confman's default)."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Protocol
 

@@ -1,7 +1,5 @@
 """Makes a leader send missing entries and a new commit index without waiting for the next heartbeat."""
 
-from __future__ import annotations
-
 from pysyncobj import SyncObj
 
 from confman_tui.demo.raft.links import Links

@@ -1,7 +1,5 @@
 """The data types that a Raft node shares with its HTTP server: status and write results."""
 
-from __future__ import annotations
-
 from enum import Enum
 
 import msgspec

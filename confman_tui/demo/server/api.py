@@ -1,7 +1,5 @@
 """Confman's HTTP interface on one node: its routes and their handlers, with redirects to the leader."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from typing import Any
 from urllib.parse import parse_qs

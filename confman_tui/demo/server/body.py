@@ -1,7 +1,5 @@
 """Reads a request's JSON body as ASP.NET Core does, with the same error texts."""
 
-from __future__ import annotations
-
 import json
 import re
 from typing import Any, NamedTuple

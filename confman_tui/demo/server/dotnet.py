@@ -1,7 +1,5 @@
 """Formats timestamps, IDs and URLs as Confman's platform (.NET 10, ASP.NET Core) did in recorded responses."""
 
-from __future__ import annotations
-
 import os
 import re
 import time

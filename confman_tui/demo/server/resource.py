@@ -1,7 +1,5 @@
 """A path of the HTTP API: dispatches by method, checks the API key, and gives handlers an `AsgiRequest`."""
 
-from __future__ import annotations
-
 import hmac
 from collections.abc import Awaitable, Callable, Mapping
 

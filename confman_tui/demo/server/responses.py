@@ -1,7 +1,5 @@
 """Builds HTTP responses in Confman's format."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections.abc import Iterable

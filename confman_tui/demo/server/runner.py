@@ -1,7 +1,5 @@
 """Runs a demo node: locks its folder, then serves Raft, HTTP and its parent process's fault commands in one loop."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import errno

@@ -1,7 +1,5 @@
 """Converts a demo node's files from storage format 1, which used pickle, to the current format."""
 
-from __future__ import annotations
-
 import io
 import os
 import pickle

@@ -9,8 +9,6 @@ Everything is written to the kernel before any message about it is sent, which s
 With ``fsync`` it is also on the disk by then (`sync`), term and vote included, which survives a loss of power.
 """
 
-from __future__ import annotations
-
 import logging
 import os
 from collections.abc import Callable

@@ -13,8 +13,6 @@ A record is a header (tag, length, index, term, checksum of the command), the he
 Because the header has its own checksum, a damaged length can't look like a record that was cut short.
 """
 
-from __future__ import annotations
-
 import binascii
 import mmap
 import os

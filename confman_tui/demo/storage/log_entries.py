@@ -4,8 +4,6 @@ They are MessagePack with fixed types. PySyncObj would pickle them, and a pickle
 code. This module replaces its `pickle` (`pysyncobj_hacks.install_storage`) and accepts only these commands.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 import msgspec

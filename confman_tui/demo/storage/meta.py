@@ -1,7 +1,5 @@
 """A node's term, vote and commit index on disk (``meta.json``), with a checksum, since a vote must never change."""
 
-from __future__ import annotations
-
 import zlib
 from pathlib import Path
 from typing import Annotated

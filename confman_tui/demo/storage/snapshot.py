@@ -8,8 +8,6 @@ A snapshot is used only after all of it was read and checked (`snapshot_file`), 
 the leader replaces the node's own. PySyncObj would continue with an empty store if one can't be loaded.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import os

@@ -1,8 +1,6 @@
 """The snapshot file format: a header, then the key-value pairs in slices, all MessagePack with fixed types. Each slice
 has its length and a running checksum, which reveals parts that are damaged, missing or from another file."""
 
-from __future__ import annotations
-
 import os
 import struct
 import zlib

@@ -2,8 +2,6 @@
 any journal and any snapshot, even if one is missing or they don't match, and continue with what is left. But a node
 that has lost data on which others rely must neither vote nor acknowledge."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import NamedTuple
 

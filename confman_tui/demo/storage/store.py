@@ -1,7 +1,5 @@
 """The cluster's data: namespaces and entries, changed only by commands that Raft has committed."""
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Callable, Iterable
 from time import perf_counter

@@ -2,8 +2,6 @@
 file, the caller commits the upgrade in ``cluster.json``, and `finish` replaces the old files. So an interruption or a
 full disk leaves either the old folder unchanged, or an upgrade that `finish` completes at the next start."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from pathlib import Path
 

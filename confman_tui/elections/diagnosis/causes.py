@@ -4,8 +4,6 @@ A diagnosis has *symptoms*, which were observed, and *causes*. It names a single
 for it. Otherwise it lists the usual causes of such symptoms, and ends that list with `DiagnosedCause.OTHER`.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 from enum import StrEnum
 

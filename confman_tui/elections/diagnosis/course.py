@@ -1,7 +1,5 @@
 """Reads from the polls and logs what happened in which order. It names no cause."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator
 from functools import cached_property

@@ -13,8 +13,6 @@ No cause is named because the others were ruled out, since there is always one m
 election timeout can be anything: it only decides which usual causes are offered.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from math import inf
 

@@ -1,7 +1,5 @@
 """What the nodes' own words add to a diagnosis: a failed write to disk, and the lines that they don't usually log."""
 
-from __future__ import annotations
-
 from math import inf
 
 from confman_tui.core.node_log import LogLevel

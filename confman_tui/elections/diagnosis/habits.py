@@ -1,7 +1,5 @@
 """How each system was seen to behave when its leader fails. Of a plug-in nothing is known, so nothing is ruled out."""
 
-from __future__ import annotations
-
 import msgspec
 
 

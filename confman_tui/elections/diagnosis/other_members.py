@@ -13,8 +13,6 @@ Times are seconds since the old leader was last seen to work, and ``inf`` means 
 stepped down, whichever came first.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from math import inf
 

@@ -11,8 +11,6 @@ Each of these is tried in turn, and the first that has evidence decides:
 Otherwise it is only known to have lost its leadership, which has many causes.
 """
 
-from __future__ import annotations
-
 from math import inf
 
 from confman_tui.core.silence import LONG_SILENCE_S

@@ -1,7 +1,5 @@
 """The causes of a loss in which the leader's polls went unanswered."""
 
-from __future__ import annotations
-
 from math import inf
 
 from confman_tui.core.silence import LONG_SILENCE_S

@@ -4,8 +4,6 @@ A reading counts only if it is far from usual, is long enough to have had the ef
 lost: an election itself makes the nodes busy. A reading that is absent rules nothing out.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import cached_property
 from math import inf

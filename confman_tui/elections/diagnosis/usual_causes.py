@@ -1,7 +1,5 @@
 """Makes the diagnosis of a loss whose cause nothing shows directly."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from confman_tui.elections.diagnosis.causes import DiagnosedCause as Cause

@@ -5,8 +5,6 @@ cause lies before anybody knows of it, so the evidence is collected all the time
 node's `Standing` are stored.
 """
 
-from __future__ import annotations
-
 import errno
 import os
 from bisect import bisect_left, bisect_right, insort

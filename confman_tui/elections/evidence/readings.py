@@ -1,7 +1,5 @@
 """Stores the nodes' CPU use and timings, and gives a loss its share of them, each beside its usual value."""
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections import defaultdict
 from collections.abc import Iterator, Mapping

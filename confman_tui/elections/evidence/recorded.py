@@ -1,7 +1,5 @@
 """The evidence that a diagnosis is a function of. Times are seconds since `Loss.origin`, and negative before it."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from enum import StrEnum
 

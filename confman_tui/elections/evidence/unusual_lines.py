@@ -4,8 +4,6 @@ A message is usual if the node also logged it in the ten minutes before, unless 
 warning that comes every 30 s is usual, and an error that comes before each of five elections is unusual five times.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable
 from math import inf

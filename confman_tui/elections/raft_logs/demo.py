@@ -1,7 +1,5 @@
 """Parses the lines of the demo cluster's nodes, most of which ``demo/raft/election_log.py`` writes."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

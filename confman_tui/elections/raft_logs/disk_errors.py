@@ -1,7 +1,5 @@
 """Finds failed writes to disk in any server's log, by the words that the operating system has for them."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

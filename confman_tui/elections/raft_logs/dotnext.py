@@ -5,8 +5,6 @@ pre-vote has passed, and "... has completed" when the campaign has begun. It log
 the candidate.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

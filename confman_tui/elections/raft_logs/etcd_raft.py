@@ -4,8 +4,6 @@ Each message of the library begins with the ID of the node that logs it. `_MESSA
 library's other patterns match the rest. etcd's own lines, such as those about snapshots, have no ID.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import replace

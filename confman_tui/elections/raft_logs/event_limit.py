@@ -1,7 +1,5 @@
 """Limits how many logged events reach the session, which shares its interpreter with the load."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 from confman_tui.elections.events import ElectionEventKind, LoggedEvent

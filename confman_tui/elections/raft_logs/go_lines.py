@@ -1,7 +1,5 @@
 """Splits a line of Go's common loggers into the logger's name and the message."""
 
-from __future__ import annotations
-
 import re
 from typing import NamedTuple
 

@@ -6,8 +6,6 @@ which it is: by any line about pre-votes, by a win without one, or by wording th
 A follower that becomes a candidate without a timeout is the target of a transfer, and campaigns at once.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import replace

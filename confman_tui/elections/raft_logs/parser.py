@@ -1,7 +1,5 @@
 """What the parsers of all Raft libraries have in common."""
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections.abc import Iterator
 from dataclasses import dataclass

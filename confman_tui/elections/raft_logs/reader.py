@@ -5,8 +5,6 @@ which nodes have the library's names, such as member IDs or Raft addresses. The 
 the base URLs by which the rest of the program knows the nodes, and drops the events that can't be attributed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 

@@ -10,8 +10,6 @@ sooner, whichever end is nearer.
 Example: n1 refuses a poll at 0.05 s, and logs its vote at 0.08 s. It is then down from 0.08 s, after the vote.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

@@ -12,8 +12,6 @@ Example: the leader is killed. Two nodes campaign for term 3 at 1.1 s and reject
 slow leader (1.1 s). Polls alone would show that term 3 began and that no leader was seen in it, but not who campaigned.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from enum import Enum, auto

@@ -1,7 +1,5 @@
 """Decides which write downtime gets a diagnosis of its own, and which has that of an election."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from math import inf
 

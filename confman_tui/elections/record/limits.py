@@ -1,7 +1,5 @@
 """Limits the number of events in an election storm."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

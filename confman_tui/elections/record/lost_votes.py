@@ -4,8 +4,6 @@ A reason counts only if the candidate would have won without it. With cut or slo
 too, and reject the requests that do arrive. So a rejection is evidence only if it came soon after its request.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Sequence
 from itertools import combinations

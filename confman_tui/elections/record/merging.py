@@ -1,7 +1,5 @@
 """Keeps one event where several sources saw the same thing. A log line is the most exact, and a counter the least."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Collection, Sequence
 from dataclasses import replace

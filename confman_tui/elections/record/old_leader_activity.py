@@ -1,7 +1,5 @@
 """Sums up an election's readings for `ElectionContext.old_leader_activity`."""
 
-from __future__ import annotations
-
 from confman_tui.elections.events import AgainstUsual, OldLeaderActivity
 from confman_tui.elections.evidence.recorded import Quantity, RecordedEvidence
 

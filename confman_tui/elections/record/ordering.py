@@ -10,8 +10,6 @@ A step that cannot have happened without an earlier one of another node, as a vo
 a little further, since two logs need not have the same clock. Last, `absences` dates when nodes were away.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from itertools import groupby

@@ -5,8 +5,6 @@ If no fault caused it, it also has what may have led to it: nodes that came back
 Times are seconds since the origin (`Election.origin`), so these earlier events have negative times.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from math import inf

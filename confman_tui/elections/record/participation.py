@@ -1,7 +1,5 @@
 """Tells which nodes could take part in an election at each moment."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from confman_tui.core.quorum import quorum_of

@@ -1,7 +1,5 @@
 """Divides an election into phases, from its origin to the first write."""
 
-from __future__ import annotations
-
 from enum import StrEnum
 
 import msgspec

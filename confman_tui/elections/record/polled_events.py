@@ -1,7 +1,5 @@
 """Turns the changes in what each node reports to the polls into election events."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 

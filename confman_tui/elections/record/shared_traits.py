@@ -4,8 +4,6 @@ A "trait" is one fact about an election, such as its cause, its old leader, or t
 elections that nobody asked for count (`unplanned`).
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from enum import StrEnum

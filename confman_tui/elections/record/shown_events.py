@@ -4,8 +4,6 @@ An event has the time at which a log or a poll showed it. Headings and tables us
 put in Raft's order. Without this module, the picture of an election could show two times for one win.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from confman_tui.elections.election import Election

@@ -4,8 +4,6 @@ A command that follows the wrong file looks like the log of a quiet node, until 
 something. The election then lists that log as unread, so that nothing is concluded from its missing lines.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from math import inf
 

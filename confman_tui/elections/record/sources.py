@@ -1,7 +1,5 @@
 """Stores what polls, faults, metrics and logs have shown, and gives each election its share of that. No I/O."""
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right, insort
 from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence

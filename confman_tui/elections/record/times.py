@@ -9,8 +9,6 @@ first write. Here they are put in order, and rounded once, so that the differenc
 The write downtime and the client stall are lengths, with a start of their own.
 """
 
-from __future__ import annotations
-
 from math import inf
 
 import msgspec

@@ -6,8 +6,6 @@ Example: "b won: it timed out first, and c voted for it. a went on leading until
 won." Here a is the old leader, which was isolated.
 """
 
-from __future__ import annotations
-
 from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.text.numbers import name_list
 from confman_tui.elections.election import Election

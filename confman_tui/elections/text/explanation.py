@@ -1,7 +1,5 @@
 """Explains an election in one or two sentences: what started it, and where the time went."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Words a diagnosis: what happened, the evidence for it, and what to do."""
 
-from __future__ import annotations
-
 from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.text.cell_width import one_line
 from confman_tui.core.text.numbers import name_list, time_of_day

@@ -1,7 +1,5 @@
 """Words the events of an election, for its view and the report."""
 
-from __future__ import annotations
-
 from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.elections.election import Election
 from confman_tui.elections.events import (

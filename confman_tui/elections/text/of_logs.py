@@ -1,7 +1,5 @@
 """Words which logs of the user's own nodes are followed, and why the others are not."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from confman_tui.clients.shown_names import NodeNames

@@ -1,7 +1,5 @@
 """Words the symptoms of a diagnosis."""
 
-from __future__ import annotations
-
 from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.text.numbers import rough_seconds
 from confman_tui.elections.diagnosis.causes import Symptom, SymptomKind

@@ -1,7 +1,5 @@
 """Words what many elections have in common."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from confman_tui.clients.shown_names import NodeNames

@@ -8,8 +8,6 @@ Polls can't tell a late heartbeat from a lost one. They do show a *partition*: t
 Where polls are missing or failed, no cause is claimed.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections import deque
 from collections.abc import Iterator, Sequence

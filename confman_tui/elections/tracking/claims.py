@@ -1,7 +1,5 @@
 """Records for how long each node claimed to lead a term, for `confman_tui.checks.leaders`. No I/O."""
 
-from __future__ import annotations
-
 from collections import deque
 from dataclasses import dataclass, replace
 

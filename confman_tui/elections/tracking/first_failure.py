@@ -9,8 +9,6 @@ An election in time that was not observed has no known cause, with two exception
 A failure of this program's own network shows neither of these, since the polls of all nodes then fail together.
 """
 
-from __future__ import annotations
-
 from math import inf
 
 from confman_tui.clients.poll_kind import PollKind

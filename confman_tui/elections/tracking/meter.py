@@ -1,7 +1,5 @@
 """Measures each election from cluster changes, faults and writes. No I/O."""
 
-from __future__ import annotations
-
 from collections import deque
 from dataclasses import replace
 from math import inf

@@ -1,7 +1,5 @@
 """Records when each step of an election in progress was seen. No I/O."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass, field, replace
 from math import inf

@@ -1,7 +1,5 @@
 """Adds to an election when the load's throughput was back, or for how long it was not. No I/O."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from confman_tui.cluster.downtime.ack_history import AckHistory

@@ -13,8 +13,6 @@ election timeout, and a member that campaigns alone, which does not follow the l
 A poll has the time at which it was ``sent`` and ``answered``, and is ``ready`` if its node knew a leader.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from itertools import pairwise
 from math import inf

@@ -1,7 +1,5 @@
 """Takes from an election what lies in time that was not observed."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from math import inf
 

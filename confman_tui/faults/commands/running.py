@@ -1,7 +1,5 @@
 """Runs a user's fault command in the guard process, and says what went wrong."""
 
-from __future__ import annotations
-
 import os
 import signal
 import subprocess

@@ -1,7 +1,5 @@
 """A restart command that names no node, and so may start any that is down."""
 
-from __future__ import annotations
-
 import threading
 from collections.abc import Sequence
 from math import inf

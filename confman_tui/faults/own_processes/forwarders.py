@@ -1,8 +1,6 @@
 """Keeps signals away from a tunnel or proxy that listens in place of a node: the node would be unharmed, and whatever
 else goes through that process would not."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from contextlib import suppress
 

@@ -1,7 +1,5 @@
 """A process's arguments, environment and folder, and what they show on any system about starting it again."""
 
-from __future__ import annotations
-
 import os
 import re
 import shutil

@@ -1,7 +1,5 @@
 """Reads from ``/proc`` how a process runs, which is more exact than what psutil tells."""
 
-from __future__ import annotations
-
 import os
 import re
 import resource

@@ -1,8 +1,6 @@
 """Reads through psutil how a process runs. macOS shows neither its umask, limits and ignored signals, nor a standard
 stream that is not a regular file."""
 
-from __future__ import annotations
-
 import os
 import stat
 from collections.abc import Mapping

@@ -4,8 +4,6 @@ This program can start a killed node again with the command line and environment
 contain such a setting, as after a recovery with ``etcd --force-new-cluster``.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress

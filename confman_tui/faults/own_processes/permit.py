@@ -1,7 +1,5 @@
 """What the user allows by confirming a drill on their own nodes."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 import msgspec

@@ -1,7 +1,5 @@
 """Records how a process runs, and refuses one that could not be started again in the same way."""
 
-from __future__ import annotations
-
 import os
 import sys
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Starts a killed node again as it ran, if the user has no ``--restart-cmd``."""
 
-from __future__ import annotations
-
 import os
 import threading
 from collections import deque

@@ -10,8 +10,6 @@ Nothing shows what a parent will do when its child ends or stops, so these are w
          └ dotnet run ─ node 2
 """
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Iterable, Iterator, Mapping

@@ -1,7 +1,5 @@
 """What it takes to start a process again."""
 
-from __future__ import annotations
-
 import os
 
 import msgspec

@@ -1,8 +1,6 @@
 """Starts a node as its `StartRecord` says, and exits. The node is then no descendant of this program, has a session of
 its own and no terminal, and so outlives the program however that ends."""
 
-from __future__ import annotations
-
 import errno
 import os
 import resource

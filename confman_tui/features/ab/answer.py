@@ -7,8 +7,6 @@ If the samples of just one side failed, for example by losing writes, that is th
 few metrics that users feel (`is_in_answer`). The other metrics are reported *beside* the answer, and don't change it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from enum import StrEnum
 from typing import NamedTuple

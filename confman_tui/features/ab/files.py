@@ -1,7 +1,5 @@
 """Reads an experiment's ``experiment.json``."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import msgspec

@@ -13,8 +13,6 @@ reduced to ``--port {port}``, so they are the same launch file, and only the pro
 `differences_between` compares two identities, and `fingerprints_of` sums each up in one short hash.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import fields

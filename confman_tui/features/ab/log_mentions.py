@@ -1,7 +1,5 @@
 """Finds the lines of the nodes' logs that name a variable, which is the only sign that a server has read it."""
 
-from __future__ import annotations
-
 import contextlib
 import re
 from collections.abc import Iterable

@@ -1,7 +1,5 @@
 """An experiment of ``confman-tui ab``: the samples from which everything else follows."""
 
-from __future__ import annotations
-
 from enum import StrEnum
 from typing import Literal
 

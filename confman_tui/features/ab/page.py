@@ -1,7 +1,5 @@
 """Builds the page of an experiment."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from functools import partial

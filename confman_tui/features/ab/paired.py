@@ -10,8 +10,6 @@ this module turns its results into the rows of a comparison. A change is given i
 Example: from 1,000 to 1,100 requests a second is a difference of 0.095, a shift of 100 and a change of 0.1.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace

@@ -7,8 +7,6 @@ Example: in ``ab old.toml new.toml --users 10``, both sides share ``--users 10``
 ``--launch old.toml``, and B's ``--launch new.toml``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from math import inf

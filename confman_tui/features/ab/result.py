@@ -5,8 +5,6 @@ The *verdict* says whether the command passed, and gives the exit code. Its reas
 experiment's ``troubles`` (why it ended early or could not be saved), the samples, and the comparison.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 from functools import cached_property

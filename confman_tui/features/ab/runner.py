@@ -6,8 +6,6 @@ too often, if a side's files change, or if a side's first sample can't be measur
 saved, is recorded in its ``troubles``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from random import Random
 

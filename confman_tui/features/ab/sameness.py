@@ -8,8 +8,6 @@ its file.
 So we look for signs that a file uses its place. Any doubt gives False, which means "unknown", not "different".
 """
 
-from __future__ import annotations
-
 import filecmp
 import mmap
 import re

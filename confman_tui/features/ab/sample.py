@@ -5,8 +5,6 @@ its scenarios in turn, or one drill round. `FreshRun` starts the cluster and run
 experiment what to keep: the metrics of each load (`measurements`), and the failures and warnings (`reasons`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from itertools import chain
 from pathlib import Path

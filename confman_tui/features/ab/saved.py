@@ -1,7 +1,5 @@
 """How a saved experiment is read and shown."""
 
-from __future__ import annotations
-
 import contextlib
 from dataclasses import replace
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Keeps an experiment in the run history: one folder, which is the parent of its samples' runs."""
 
-from __future__ import annotations
-
 from confman_tui.features.ab.files import FILE_NAME
 from confman_tui.features.ab.plan import ExperimentPlan
 from confman_tui.features.ab.result import ExperimentResult

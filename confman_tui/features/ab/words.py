@@ -1,7 +1,5 @@
 """The sentences about an experiment, each in one function. An empty text means that there is nothing to say."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from pathlib import Path
 

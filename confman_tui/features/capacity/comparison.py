@@ -1,7 +1,5 @@
 """What a saved capacity search gives to a comparison: one sample."""
 
-from __future__ import annotations
-
 from typing import override
 
 from confman_tui.core.errors import UsageError

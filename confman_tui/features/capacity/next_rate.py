@@ -1,7 +1,5 @@
 """Chooses the rate of a search's next trial, from the trials so far."""
 
-from __future__ import annotations
-
 from math import sqrt
 
 from confman_tui.features.capacity.trials import RESOLUTION, Capacity

@@ -5,8 +5,6 @@ trial that fails them counts against the cluster (`TrialOutcome.OVERLOADED`) onl
 cause (`TrialOutcome.GENERATOR`). A trial that was disturbed says nothing either way (`TrialOutcome.VOID`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import replace
 from math import ceil

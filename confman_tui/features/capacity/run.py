@@ -1,8 +1,6 @@
 """Runs a capacity search: one fixed-rate trial after another, each starting from the seeded data once the cluster has
 worked off the previous trial's requests (drained)."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import Sequence

@@ -10,8 +10,6 @@ A trial can also fail because other programs took this machine's CPU. If such a 
 much higher rate that passed, the trial is *noisy* and the whole result is *unreliable*.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from enum import StrEnum
 from math import ceil, inf, log, log2

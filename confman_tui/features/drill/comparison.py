@@ -1,7 +1,5 @@
 """What a saved drill gives to a comparison: a sample for each round that could be checked."""
 
-from __future__ import annotations
-
 from typing import override
 
 from confman_tui.core.errors import UsageError

@@ -1,7 +1,5 @@
 """The events of a drill. Its last one is its `DrillResult`."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 from typing import Self, override
 

@@ -6,8 +6,6 @@ restore the whole result. As in `scenario_json.py`, a ``*_document`` function co
 function converts that back to a constructor's arguments.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The event log's lines on a drill."""
 
-from __future__ import annotations
-
 from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.text import numbers
 from confman_tui.features.drill.events import DrillRoundEnded

@@ -1,7 +1,5 @@
 """`DrillRound`: what one round of a drill has shown."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 
 from confman_tui.checks.client_stall import ClientStall, worst_stall

@@ -1,7 +1,5 @@
 """Lists the commands that a drill will run, for confirmation."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from confman_tui.core.text.numbers import plural_s

@@ -1,7 +1,5 @@
 """The dashboard's one question before a drill. On the user's local nodes, it asks for a `FaultPermit`."""
 
-from __future__ import annotations
-
 from confman_tui.cluster.health.model import ClusterHealth
 from confman_tui.core.text.untrusted import printable_line
 from confman_tui.faults.control import FaultRefusedError

@@ -1,7 +1,5 @@
 """The result of a drill: its rounds, and the load that ran meanwhile."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Self, override

@@ -2,8 +2,6 @@
 drill hits the leader each time; a rolling restart stops each member once, the leader last; a power cut kills all nodes,
 and restarts them before it waits for writes."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import replace

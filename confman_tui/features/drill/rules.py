@@ -4,8 +4,6 @@ A drill injects one fault per *round* under load, and measures the write downtim
 (``judged``) if that downtime was measured, and inconclusive otherwise. `rounds.py` runs the rounds.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from itertools import pairwise

@@ -7,8 +7,6 @@ Faults on nodes that this program did not start normally need ``--allow-faults``
 processes in a dialog. If the user confirms that, the drill gets a *permit* (`FaultPermit`) for those processes.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from dataclasses import replace

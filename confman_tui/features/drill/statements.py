@@ -1,7 +1,5 @@
 """What can be stated about the rounds of a drill."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from confman_tui.clients.shown_names import NodeNames

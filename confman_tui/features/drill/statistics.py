@@ -3,8 +3,6 @@
 A round is ``judged`` if it could be checked. The others are inconclusive, and count in no statistic.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from statistics import median
 

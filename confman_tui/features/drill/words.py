@@ -1,7 +1,5 @@
 """The wordings of what a drill's rounds have shown."""
 
-from __future__ import annotations
-
 from confman_tui.checks.downtime import CHECK as DOWNTIME
 from confman_tui.checks.durability.finding import violations_text
 from confman_tui.checks.reads.finding import CHECK as READS

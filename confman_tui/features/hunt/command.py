@@ -1,7 +1,5 @@
 """Plans ``confman-tui hunt``, and runs it headless."""
 
-from __future__ import annotations
-
 import os
 import sys
 from collections.abc import Mapping

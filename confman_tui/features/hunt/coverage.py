@@ -1,7 +1,5 @@
 """What a trial without a violation has really tested: its checks, its operations, and fsync."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from confman_tui.checks.durability.finding import durability_finding

@@ -1,7 +1,5 @@
 """A hunt's ``hunt.json``, which is also what ``--json`` prints."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -6,8 +6,6 @@ the *search*, each trial injects a *pattern*: a named or a random schedule of fa
 *counts* unless something kept it from testing the store, such as a full disk.
 """
 
-from __future__ import annotations
-
 from enum import StrEnum
 
 import msgspec

@@ -8,8 +8,6 @@ Of the trials that failed with a command, one is *shown*: the page takes its evi
 *example* lists the operations that prove it. With ``keep_going``, the search went on after its first violation.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 

@@ -4,8 +4,6 @@ A hunt *searches* for a violation with trials of various patterns of faults, and
 setup (see `hunt.model`). A trial *counts* unless its ``why_not_counted`` says why it proves nothing.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 from functools import cached_property

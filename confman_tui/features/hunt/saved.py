@@ -1,7 +1,5 @@
 """How a saved hunt is read and shown."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import override
 

@@ -1,7 +1,5 @@
 """Groups a hunt's trials by the kind of violation that they have shown."""
 
-from __future__ import annotations
-
 import msgspec
 
 from confman_tui.features.hunt.model import Hunt, HuntTrial, TrialSetup, Violation, ViolationKind

@@ -1,7 +1,5 @@
 """What can be stated about a hunt."""
 
-from __future__ import annotations
-
 from confman_tui.clients.shown_names import NodeNames
 from confman_tui.findings.advice import Advice
 from confman_tui.findings.statement import Statement

@@ -5,8 +5,6 @@ data. Its kind matters, because the hunt then looks for a smaller set of faults 
 is whatever kept a trial without violations from testing the store, such as a fault that was not injected.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 

@@ -8,8 +8,6 @@ A `SeenViolation` is one kind of violation with one setup that has shown it. ``r
 smallest setup, and ``result.others`` are the other kinds. ``hunt.finding_trial`` first showed the worst kind.
 """
 
-from __future__ import annotations
-
 from confman_tui.core.errors import Bottleneck
 from confman_tui.core.sizes import format_size
 from confman_tui.core.text.numbers import counted, format_span, name_list

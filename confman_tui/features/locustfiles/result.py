@@ -1,7 +1,5 @@
 """The finding on a locustfile: whether Locust would call its run a success."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The part of a locustfile's run that follows its failed requests, and decides which of them fail the run."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from typing import override

@@ -1,7 +1,5 @@
 """The metrics of what the polls show: the cluster's state now, and the totals of all of a command's sessions."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterator
 

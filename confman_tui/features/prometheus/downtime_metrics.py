@@ -5,8 +5,6 @@ throttled. So during a run, the counter has only a lower bound that has stood fo
 adds the rest.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Iterator
 from math import ceil

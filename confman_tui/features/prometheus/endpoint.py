@@ -1,7 +1,5 @@
 """The HTTP server for ``/metrics``, with a thread for each client."""
 
-from __future__ import annotations
-
 import socket
 import sys
 from collections.abc import Callable

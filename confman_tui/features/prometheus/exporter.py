@@ -1,7 +1,5 @@
 """Follows the sessions of one command, one after the other, and gives each scrape the metrics so far."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Iterator
 from contextlib import closing, contextmanager, suppress

@@ -1,7 +1,5 @@
 """The metrics of a command with load, from the events of its sessions."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from prometheus_client.core import GaugeMetricFamily, Metric

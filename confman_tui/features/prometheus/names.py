@@ -1,7 +1,5 @@
 """What the names and labels of all metrics have in common."""
 
-from __future__ import annotations
-
 from confman_tui.core.secret import hide_in_output
 from confman_tui.core.text.cell_width import one_line
 

@@ -3,8 +3,6 @@
 There is no label for a locustfile's request names: they are the file's own text, and may be new in each request.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Mapping

@@ -1,7 +1,5 @@
 """Sends the requests of watchers and lease holders to the cluster's members that are up."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Sequence
 

@@ -1,7 +1,5 @@
 """Stores a run's lease ID range in a key before a lease is granted, so that cleanup finds the leases after a crash."""
 
-from __future__ import annotations
-
 import re
 
 from confman_tui.clients import bounds

@@ -1,7 +1,5 @@
 """How many watchers and leases a run has, and whether the cluster allows that."""
 
-from __future__ import annotations
-
 import asyncio
 import math
 from collections.abc import Sequence

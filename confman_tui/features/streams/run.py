@@ -3,8 +3,6 @@
 They run beside the load in ``process/``; this is the session's side of that process.
 """
 
-from __future__ import annotations
-
 import asyncio
 import secrets
 import time

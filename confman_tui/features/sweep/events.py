@@ -1,7 +1,5 @@
 """The event of a sweep that can't run."""
 
-from __future__ import annotations
-
 import msgspec
 
 from confman_tui.session.events import FeatureEvent

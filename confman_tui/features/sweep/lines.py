@@ -1,7 +1,5 @@
 """The event log's line on a sweep that can't run."""
 
-from __future__ import annotations
-
 from confman_tui.core.text import numbers
 from confman_tui.features.sweep.events import SweepRefused
 from confman_tui.printing.event_line import EventLine, Topic

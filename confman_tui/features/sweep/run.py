@@ -1,7 +1,5 @@
 """Runs a sweep: a series that seeds more keys before each step, and measures reads and writes."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from functools import partial

@@ -1,7 +1,5 @@
 """Notices that the disk of a local cluster's data and logs is full, even if only for a while."""
 
-from __future__ import annotations
-
 import os
 import re
 import threading

@@ -4,8 +4,6 @@ SIGTERM ends ``sh node.sh`` at once, while the server that it has started is sti
 pass to init, which discards its exit status. On Linux, this program can adopt it instead.
 """
 
-from __future__ import annotations
-
 import ctypes
 import os
 import sys

@@ -1,8 +1,6 @@
 """Decides whether a node crashed after our SIGTERM: by a signal that we did not send, or a panic or fatal line in its
 log. The exit code alone says nothing, since a sound Consul exits with 1."""
 
-from __future__ import annotations
-
 import re
 import signal
 from collections.abc import Sequence

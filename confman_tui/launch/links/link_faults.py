@@ -1,7 +1,5 @@
 """The link faults of a local cluster whose nodes' traffic passes the relay."""
 
-from __future__ import annotations
-
 from confman_tui.core.errors import EXIT_INCONCLUSIVE, ExitReason, UsageError
 from confman_tui.core.link_impairment import Impair
 from confman_tui.core.supervision import ChildError, report_unexpected

@@ -1,7 +1,5 @@
 """The messages between the program and the relay's process."""
 
-from __future__ import annotations
-
 import msgspec
 
 Address = int | str

@@ -2,8 +2,6 @@
 entrance gives the callee, and the entrance or the process that owns the calling socket gives the caller. The process's
 argument is the cluster's folder."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 from functools import partial

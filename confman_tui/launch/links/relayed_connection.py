@@ -5,8 +5,6 @@ The relay is a proxy between the nodes of a local cluster, which can cut or dela
 them (`_Side`): the *near* side with the caller, and the *far* side with the callee.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections import deque

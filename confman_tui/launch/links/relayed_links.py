@@ -1,7 +1,5 @@
 """The program's side of the relay: starts it, and tracks the link faults of a launched cluster."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Iterable, Sequence
 from contextlib import suppress

@@ -9,8 +9,6 @@ its proxy sends two messages, and each gets a reply. Fields are one byte long, u
 All later bytes are the node's own traffic.
 """
 
-from __future__ import annotations
-
 import asyncio
 import ipaddress
 from collections.abc import Mapping

@@ -5,8 +5,6 @@ appended to a list. When the batch ends, or someone reads the statistics, each n
 is merged into both.
 """
 
-from __future__ import annotations
-
 import time
 from collections import Counter, defaultdict
 from typing import Any

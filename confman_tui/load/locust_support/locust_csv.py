@@ -1,8 +1,6 @@
 """Writes a run's four CSV files with Locust's own writer. They get temporary names and are renamed when the run is
 over, so that a full disk, a deleted folder or a kill leaves no partial files and does not damage an earlier run's."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import re

@@ -1,8 +1,6 @@
 """All patches of Locust and all uses of its private names, which are checked at start-up. Each function says what would
 make it unnecessary."""
 
-from __future__ import annotations
-
 import contextlib
 import importlib
 import inspect

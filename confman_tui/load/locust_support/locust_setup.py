@@ -2,8 +2,6 @@
 Locust replaces the SIGWINCH handler. `LogCapture` keeps the log output of Locust and gevent off stderr,
 where it would corrupt the TUI."""
 
-from __future__ import annotations
-
 import importlib
 import logging
 import os

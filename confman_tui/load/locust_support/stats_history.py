@@ -3,8 +3,6 @@
 Locust's current rate is a mean of ten seconds before its latest request. It hides a short outage, and keeps its value
 for as long as no request ends. So a row is written for each sample, with the requests that ended in that second."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict, deque
 from collections.abc import Sequence
 from types import SimpleNamespace

@@ -10,8 +10,6 @@ nothing more to send, and the time in which the server still works for the warm-
     1,000/s on a server that serves 5/s                         20 s            20 s     5
 """
 
-from __future__ import annotations
-
 from math import floor
 
 from msgspec import structs

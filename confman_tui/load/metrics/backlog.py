@@ -14,8 +14,6 @@ and take the higher rate. The first alone is too low if latencies vary. The seco
 in waves, as they do when all users start together.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Mapping
 from math import sqrt

@@ -5,8 +5,6 @@ works all the time may run for 70 % of one second and wait for 30 %, and for 50 
 and the first one's wait would add up to 80 %, as if it had time to spare.
 """
 
-from __future__ import annotations
-
 import threading
 import time
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """What a process knows of its load only once that has ended. Workers send it, so each field has bounds."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Annotated
 

@@ -7,19 +7,11 @@ hands the counts over; `RunTotals` computes the metrics from them, possibly in a
 The *measured window* lasts from the end of the warm-up until the load is told to stop. The requests of a warm-up go to
 another recorder, since they may end at any time of that window."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from math import inf
 from typing import Any, Protocol
 
-from confman_tui.clients.failure_causes import (
-    LOCAL_CAUSES,
-    NOT_THE_CLUSTERS_CAUSES,
-    TIMEOUT_CAUSES,
-    Cause,
-    ServerReply,
-)
+from confman_tui.clients.failure_causes import LOCAL_CAUSES, NOT_THE_CLUSTERS_CAUSES, TIMEOUT_CAUSES, Cause, ServerReply
 from confman_tui.core.clock import Clock, now
 from confman_tui.core.silence import STALL_THRESHOLD_S
 from confman_tui.load.metrics.load_end import LoadEnd

@@ -1,7 +1,5 @@
 """Adds up the requests of many seconds, by node and operation."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Collection, Mapping
 

@@ -2,8 +2,6 @@
 send these counts to their master, so each field has bounds, far beyond what an honest worker needs but small enough for
 the master's memory. Decoding a value outside its bounds raises ValueError."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterable, Mapping
 from dataclasses import replace
 from typing import Annotated

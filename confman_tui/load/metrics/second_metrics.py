@@ -1,7 +1,5 @@
 """Computes the metrics of one second from its counts."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Turns the counts of a second's 100 ms slices, from one process or several, into the `Slice`s that graphs draw."""
 
-from __future__ import annotations
-
 from confman_tui.load.metrics.second_counts import SecondCounts, SliceCounts, add_counts
 from confman_tui.measurement.sample import SLICES_PER_S, Slice, merged_latencies
 

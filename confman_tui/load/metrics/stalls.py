@@ -2,8 +2,6 @@
 first request after a success and ends with the next success. Back-off after a failure is part of the wait, think time
 is not."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Mapping
 from typing import NamedTuple

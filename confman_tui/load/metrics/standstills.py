@@ -1,8 +1,6 @@
 """Notices when the event loop that runs the users stood still: its process was suspended, blocked or got no core, or
 the machine slept."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from confman_tui.core.clock import suspended_s

@@ -11,8 +11,6 @@ Example: the warm-up lasts 2 s. A request is sent at 1.9 s and ends at 2.1 s. It
 outcome, which only notes it as `RunOutcome.ok_from_warmup`.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from dataclasses import replace
 
@@ -22,12 +20,7 @@ from confman_tui.cluster.polling_mode import late_write_s
 from confman_tui.load.metrics.adjusted_window import counted_window, window_without_cut_off
 from confman_tui.load.metrics.load_end import NOTHING_UNFINISHED, LoadEnd
 from confman_tui.load.metrics.request_sums import RequestSums, percentile_fields
-from confman_tui.load.metrics.second_counts import (
-    FailureKey,
-    OperationCounts,
-    SecondCounts,
-    add_counts,
-)
+from confman_tui.load.metrics.second_counts import FailureKey, OperationCounts, SecondCounts, add_counts
 from confman_tui.load.metrics.second_metrics import failures_by_cause_and_text, sample_of
 from confman_tui.measurement.histogram import LatencyCounts, encode, percentiles_us
 from confman_tui.measurement.outcome import OpeningSeconds, RunOutcome, UncorrectedLatencies

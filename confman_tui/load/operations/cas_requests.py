@@ -9,8 +9,6 @@ Example: a counter has the count 7 at revision 912. The next request says "write
 `_Increment` has ``digest`` 8 and ``revision`` 7.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from functools import partial
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Builds the get, overwrite, delete and list requests on the keys that were seeded for a workload."""
 
-from __future__ import annotations
-
 from confman_tui.history.operation import NO_VALUE, Kind
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.load.operations.reads_and_writes import Mutation, Write, WriteMaker

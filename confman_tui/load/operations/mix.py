@@ -1,7 +1,5 @@
 """Chooses a user's next request according to the workload's mix."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Callable, Mapping, Sequence
 from typing import Protocol

@@ -1,8 +1,6 @@
 """Builds the reads of seeded keys, and the writes of new keys with their values. Generating a value must be cheap: per
 KB, random text takes about 3 µs including its digest, JSON about 10 µs, and a constant value no time."""
 
-from __future__ import annotations
-
 import random
 import ssl
 import string

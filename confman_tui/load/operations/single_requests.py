@@ -5,8 +5,6 @@ result, and ``expects(outcome, body)``, which only some requests have, whether a
 as a conflict. A write's ``outcome`` starts as ACKNOWLEDGED, and these two checks change it if the write had no effect.
 """
 
-from __future__ import annotations
-
 import random
 
 from msgspec import structs

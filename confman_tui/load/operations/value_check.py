@@ -16,8 +16,6 @@ A run reads one of two sets of seeded keys. The *tier* is the data set that runs
 A workload with overwrites, deletes, lists or counters has a *key space* of its own instead (`RunPlan.key_space`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from confman_tui.clients.failure_causes import SAVED_CAUSE_TEXT, Cause

@@ -3,8 +3,6 @@ pool of its own, and so one connection to each node. The users of an open loop (
 idle at any time, share one: otherwise hundreds of requests would include a TCP and TLS handshake that a real client
 does not make."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Mapping
 from typing import Protocol

@@ -2,8 +2,6 @@
 path, so that equal failures share one row in every table and file. The only address in a text is the target of a
 redirect that was not followed."""
 
-from __future__ import annotations
-
 import errno
 import socket
 import ssl

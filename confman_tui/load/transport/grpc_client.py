@@ -1,7 +1,5 @@
 """The gRPC client of one user: a persistent connection to each node, each request sent once."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import replace

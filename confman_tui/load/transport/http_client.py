@@ -8,8 +8,6 @@ Locust's client, geventhttpclient, is not used, for three reasons:
 - Cost. It parses the address and merges the headers anew for each request, and indexes all response headers.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

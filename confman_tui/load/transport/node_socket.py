@@ -1,7 +1,5 @@
 """A user's persistent socket to a node, for HTTP/1.1 and gRPC. The one module with geventhttpclient's private names."""
 
-from __future__ import annotations
-
 import os
 import select
 import socket

@@ -10,8 +10,6 @@ It is the same for every system, because a proxy may have written the body. Valu
 Example: ``{"error": "can't store q3Zr8/kX0aPw at key-00a1b2c3d4e5", "id": 7}`` gives ``can't store (value) at (key)``.
 """
 
-from __future__ import annotations
-
 import contextlib
 import json
 import re

@@ -3,8 +3,6 @@ clock, and so knows the difference exactly. A remote worker requests the master'
 halfway through the round trip (Cristian's algorithm). The fastest of several round trips is used; its error is at most
 half its duration."""
 
-from __future__ import annotations
-
 import time
 from collections import deque
 

@@ -1,7 +1,5 @@
 """``confman-tui worker``: generates load for a benchmark on another machine until its master ends."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import socket

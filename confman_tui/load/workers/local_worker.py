@@ -1,8 +1,6 @@
 """The process of one local worker, which only the master's `Launcher` starts; its argument is the path of its log. It
 ends at the master's request, or when its standard input is closed."""
 
-from __future__ import annotations
-
 import contextlib
 import logging
 import os

@@ -1,7 +1,5 @@
 """Extends Locust's worker with this program's messages: joins a master and prepares the runs that it requests."""
 
-from __future__ import annotations
-
 import contextlib
 import logging
 import ssl

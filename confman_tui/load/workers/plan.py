@@ -1,7 +1,5 @@
 """Describes which workers generate the load, and each worker's share: plain values, without Locust."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 import msgspec

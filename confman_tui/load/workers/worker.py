@@ -1,7 +1,5 @@
 """The main loop of local and remote workers: joins a master and generates its load until the master ends."""
 
-from __future__ import annotations
-
 import argparse
 import contextlib
 import signal

@@ -1,7 +1,5 @@
 """One run in a worker: Locust starts the users, and their raw results go to the master at once."""
 
-from __future__ import annotations
-
 import contextlib
 from typing import Any, Protocol
 

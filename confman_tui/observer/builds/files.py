@@ -4,8 +4,6 @@ A program may be a wrapper script, or have its code in libraries beside it. So `
 program, and follows every word in a script that names a file with code. `FileDigests` hashes the files.
 """
 
-from __future__ import annotations
-
 import contextlib
 import hashlib
 import os

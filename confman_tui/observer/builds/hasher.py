@@ -1,7 +1,5 @@
 """Hashes the build of each node's process once, on a thread of the process that reads the nodes' memory and logs."""
 
-from __future__ import annotations
-
 import os
 import sys
 import threading

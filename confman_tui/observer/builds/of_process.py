@@ -4,8 +4,6 @@ We can only read the files as they are now. So a hash is given only if none of t
 started. Equal hashes show the same code only if all of the code was found, which `NodeBuild.is_complete` says.
 """
 
-from __future__ import annotations
-
 import ast
 import os
 import sys

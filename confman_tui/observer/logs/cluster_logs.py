@@ -1,8 +1,6 @@
 """Follows the logs of all nodes. It finds election events and repeated messages here, in the reader's process, so
 that the load's interpreter never has to look at a line's text."""
 
-from __future__ import annotations
-
 import hashlib
 import re
 import time

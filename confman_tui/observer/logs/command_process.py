@@ -1,7 +1,5 @@
 """One run of a log command: a process without a terminal, whose output is read at a limited rate."""
 
-from __future__ import annotations
-
 import os
 import select
 import subprocess

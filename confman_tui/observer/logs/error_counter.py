@@ -1,7 +1,5 @@
 """Counts the errors that the nodes log, by their text without its numbers. `RepeatedErrors` decides which matter."""
 
-from __future__ import annotations
-
 import re
 import zlib
 from collections.abc import Sequence

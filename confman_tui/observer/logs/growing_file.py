@@ -1,7 +1,5 @@
 """Reads what is appended to a file, also after it was truncated, renamed or deleted."""
 
-from __future__ import annotations
-
 import os
 import stat
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Turns the bytes of a log into lines, however fast they come."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 

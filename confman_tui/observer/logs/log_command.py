@@ -1,7 +1,5 @@
 """Follows one node's log through the user's command, which is started again whenever it ends."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Sequence
 from math import inf

@@ -1,7 +1,5 @@
 """Follows one log file of a node on this machine, and turns what is appended into `NodeLogLine` objects."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from pathlib import Path

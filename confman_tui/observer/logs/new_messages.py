@@ -4,8 +4,6 @@ No parser knows a line such as "the certificate has expired", but it may explain
 compared by their "pattern", which is their level and their first words without details such as keys and numbers.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Sequence

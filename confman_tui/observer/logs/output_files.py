@@ -5,8 +5,6 @@ each. A file is recognised by its `FileIdentity`, not by its path, because log r
 another server writes too is not followed, since its lines can't be attributed to one node.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable, Collection, Iterator
 from contextlib import suppress

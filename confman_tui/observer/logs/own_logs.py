@@ -1,7 +1,5 @@
 """Chooses for each node of the user's own cluster between its files and the log command, and keeps that up to date."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from functools import partial
 

@@ -7,8 +7,6 @@ buries the lines that explain it. A message counts as such a warning only if bot
 - It gives no cause other than a missing leader. A health check that fails with "WAL page 20 doesn't exist" is news.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from confman_tui.cluster.node_logs import NodeLogLine

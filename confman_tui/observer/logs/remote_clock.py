@@ -14,8 +14,6 @@ give no events. Two seconds later comes a warning with a lead of -300 s, and aft
 same lead. So the clock is five minutes behind, and both lines get their stated times plus 300 s.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace

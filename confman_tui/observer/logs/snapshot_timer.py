@@ -1,7 +1,5 @@
 """Pairs the lines in which a node logs the start and the end of a snapshot."""
 
-from __future__ import annotations
-
 from confman_tui.cluster.node_usage import LoggedSnapshot
 from confman_tui.core.text.log_lines import time_of
 from confman_tui.elections.events import SNAPSHOT_BEGUN, ElectionEventKind, LoggedEvent

@@ -1,7 +1,5 @@
 """Words the findings of a result for people. JSON keeps the checks' own summaries, with all their counts."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import chain

@@ -5,8 +5,6 @@ A `Verdict` consists of *reasons*. Each has a `Finding`, an exit ``code`` that i
 label, its ``word``. A finding's ``check`` names the check that made it, such as durability, and is otherwise empty.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
@@ -14,14 +12,7 @@ from confman_tui.checks.alarms import blocking_alarms
 from confman_tui.checks.durability.finding import CHECK as DURABILITY
 from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.cluster.health.record import HealthRecord
-from confman_tui.core.errors import (
-    EXIT_INCONCLUSIVE,
-    EXIT_INTERRUPTED,
-    EXIT_OK,
-    EXIT_THRESHOLD,
-    EXIT_UNHEALTHY,
-    Reason,
-)
+from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_INTERRUPTED, EXIT_OK, EXIT_THRESHOLD, EXIT_UNHEALTHY, Reason
 from confman_tui.findings.finding import Finding
 from confman_tui.history.write_verdict import Verification
 from confman_tui.presentation.building.checks import shown_finding

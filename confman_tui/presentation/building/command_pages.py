@@ -4,8 +4,6 @@ A command's *parts* are what it ran, such as scenarios, drills and series. Its *
 count for the verdict too, so a page of parts that all passed must not simply begin with "passed".
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from itertools import groupby

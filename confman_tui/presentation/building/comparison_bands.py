@@ -3,8 +3,6 @@
 A *handicap* is something other than the change that could have slowed one side, such as cold nodes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from itertools import chain
 from math import ceil, inf

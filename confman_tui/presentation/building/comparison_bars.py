@@ -9,8 +9,6 @@ says why.
 is a reason why a run may not show the cluster's speed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from math import isfinite

@@ -5,8 +5,6 @@ bars. A *brief* page is the short form for a terminal, which shows only each sec
 colour by its meaning, such as ``good`` or ``warn``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

@@ -4,8 +4,6 @@ Most of that is read from the run's saved JSON, which may hold any type anywhere
 drops each row whose value is false, which makes ``(name, condition and text)`` an optional row.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import Any
 from urllib.parse import urlsplit

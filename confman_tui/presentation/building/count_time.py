@@ -1,7 +1,5 @@
 """Shows how long the requests of a run with ``--count`` took, and how much of that was think time."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from statistics import median
 

@@ -1,7 +1,5 @@
 """Builds what a page shows of its elections: their table, their explanations and, for a report, their pictures."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

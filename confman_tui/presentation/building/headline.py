@@ -11,8 +11,6 @@ A headline offers the same result in several lengths, and each renderer takes wh
 The tiles of *speed* are throughput and latency. Those of *impact* are downtime, stall, failed requests and lost writes.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
@@ -25,12 +23,7 @@ from confman_tui.core.text.numbers import counted, format_target_rate, name_list
 from confman_tui.elections.election import Election
 from confman_tui.findings.finding import Finding
 from confman_tui.presentation.building.count_time import time_texts, time_tile
-from confman_tui.presentation.building.tiles import (
-    DURING_SNAPSHOT,
-    impact_tiles,
-    p50_text,
-    speed_tiles,
-)
+from confman_tui.presentation.building.tiles import DURING_SNAPSHOT, impact_tiles, p50_text, speed_tiles
 from confman_tui.presentation.first_line import SEPARATOR
 from confman_tui.presentation.page import MAX_FIRST_LINE_WIDTH, Badge, Headline, Tile, Tone
 from confman_tui.results.command import CommandResult

@@ -1,7 +1,5 @@
 """The advice on a page, and the commands on saved runs that a page names."""
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Sequence
 from pathlib import Path

@@ -4,8 +4,6 @@ None of that changes a verdict. Errors stand beneath a failure or warning that i
 where the reader should look first, and a stuck node above what it explains. Otherwise each is a note.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from itertools import chain, compress
 

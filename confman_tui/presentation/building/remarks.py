@@ -20,8 +20,6 @@ Three words have two meanings each:
   the failed and inconclusive remarks.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import Any

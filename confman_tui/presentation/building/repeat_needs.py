@@ -1,7 +1,5 @@
 """What a page says must be added to the commands that repeat its runs."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from confman_tui.core.secret import HIDDEN

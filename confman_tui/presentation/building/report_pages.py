@@ -1,7 +1,5 @@
 """Builds what only a report has: its title, and the overview with which the report on a suite begins."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """`ResultPages`: how a kind of result is shown. The functions here show any result, by asking its kind."""
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections.abc import Sequence
 from typing import Any, NamedTuple, override

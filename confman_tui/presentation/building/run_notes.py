@@ -1,7 +1,5 @@
 """The notes on a run: what is worth knowing, and is neither a finding nor a reason of its verdict."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from confman_tui.clients.shown_names import NodeNames

@@ -1,7 +1,5 @@
 """Builds the page of scenarios, and the parts that every page on runs has."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from itertools import chain

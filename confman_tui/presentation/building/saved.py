@@ -3,8 +3,6 @@
 A saved run's page is the page that the run showed when it ended, with graphs over time and tables of its set-up added.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

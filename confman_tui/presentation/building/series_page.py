@@ -1,7 +1,5 @@
 """Builds the page of a series."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

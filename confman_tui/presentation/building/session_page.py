@@ -1,7 +1,5 @@
 """Builds a dashboard session's summary: the verdict, a row for each run, the leader changes, and what went wrong."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace

@@ -10,8 +10,6 @@ The *probe* is the monitoring's own small writes. They are read back like the lo
 and the seeded keys, but none of these count as the run's requests.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from itertools import chain

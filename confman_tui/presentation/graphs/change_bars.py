@@ -2,8 +2,6 @@
 
 A place on the axis goes from -1 (the slower end) through 0 (no change) to 1 (the faster end)."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from math import inf, log
 

@@ -1,7 +1,5 @@
 """Prepares a run's data for the time charts: samples, leaders, terms, node states, downtime and incidents."""
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace

@@ -5,8 +5,6 @@ event changes it. For example, "killed at 0 s, restarted at 2 s, follows at 3 s"
 follower: nothing shows what the node did in the second after its restart.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from enum import StrEnum

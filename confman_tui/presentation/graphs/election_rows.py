@@ -4,8 +4,6 @@ The list also has the measured times that are no recorded event, such as the sta
 every time that the picture's title and phases leave out.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import msgspec

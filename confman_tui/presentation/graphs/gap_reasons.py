@@ -1,7 +1,5 @@
 """Says why a graph of requests has nothing to draw at some time, for the dashboard and for reports alike."""
 
-from __future__ import annotations
-
 import math
 from bisect import bisect_left
 from collections.abc import Collection, Iterable, Sequence

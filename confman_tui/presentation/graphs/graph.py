@@ -1,7 +1,5 @@
 """A graph as plain values: lines, marks and axes, without a size. Renderers choose ticks and points to fit."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Builds the graphs of a comparison, with the old and the new runs on common scales."""
 
-from __future__ import annotations
-
 from confman_tui.core.text.cell_width import one_line
 from confman_tui.measurement.sample import merged_latencies
 from confman_tui.presentation.graphs.graph import Axis, Graph, Line

@@ -8,8 +8,6 @@ without a successful request. A *leader stall* is recorded like an election, but
 seemed lost for a while.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 

@@ -8,8 +8,6 @@ A graph by percentile stretches its horizontal axis, so that the tail can be see
 Latencies come in microseconds, and are drawn in milliseconds.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from itertools import accumulate, pairwise

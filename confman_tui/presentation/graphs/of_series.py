@@ -4,8 +4,6 @@ A series has a *step*, a `SeriesPoint`, for each value of that parameter. In a c
 *trials*, each at one offered rate. A *role*, such as ``ok``, ``asked`` or ``knee``, is the key that selects a colour.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from confman_tui.core.text.numbers import milliseconds, rate

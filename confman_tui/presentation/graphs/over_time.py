@@ -3,8 +3,6 @@
 Samples have epoch times. In the lines, x is in seconds from the epoch time ``origin``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from itertools import cycle
 

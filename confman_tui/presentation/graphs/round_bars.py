@@ -1,7 +1,5 @@
 """A bar of its election's three phases for each round of faults, as plain values."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 import msgspec

@@ -5,8 +5,6 @@ without the tenths in which none ended. A *step* is the period that a graph draw
 or five slices if the run is short enough for that, and is otherwise a whole bucket.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from itertools import groupby

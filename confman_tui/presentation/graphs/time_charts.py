@@ -5,8 +5,6 @@ Its ``steps`` are what is drawn, and can be as short as a tenth of a second. A *
 as one node's states. A `Mark` is a vertical line or a shaded period behind a graph's lines.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping
 from typing import Any
 

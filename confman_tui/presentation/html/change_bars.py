@@ -1,7 +1,5 @@
 """Draws the bars of a comparison as SVG, one picture for each row of its table. Places are per cent of the width."""
 
-from __future__ import annotations
-
 from markupsafe import Markup
 
 from confman_tui.presentation.graphs.change_bars import AXIS_TITLES, ChangeAxis, ChangeBar

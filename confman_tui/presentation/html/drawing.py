@@ -14,8 +14,6 @@ plot's view box, and moves each label to the time in its ``data-t`` attribute. L
 zooming does not stretch their letters. Other graphs, such as latency by percentile, are never zoomed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from math import inf
 

@@ -1,7 +1,5 @@
 """Draws the picture of an election as SVG: a bar of states for each lane, its marks above, and the phases below."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from itertools import cycle
 

@@ -1,7 +1,5 @@
 """Draws the evidence of a check as lanes on one time axis."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from math import floor, log10
 

@@ -5,8 +5,6 @@ texture (`shapes.py`). Green and blue never mean a failure. In each group, the f
 furthest apart.
 """
 
-from __future__ import annotations
-
 GRID_COLOUR = "#7f8a9938"
 GREY = "#7b8694"
 

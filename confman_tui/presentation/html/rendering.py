@@ -1,8 +1,6 @@
 """Renders a report as one self-contained HTML page. jinja2 and `svg.tag` escape all texts, and a Content Security
 Policy with hashes of the inline style and script allows nothing else to run or be fetched."""
 
-from __future__ import annotations
-
 import re
 import time
 from base64 import b64encode

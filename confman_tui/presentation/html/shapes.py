@@ -1,7 +1,5 @@
 """What tells a report's series apart besides colour: dash patterns, markers and textures, and the legend's samples."""
 
-from __future__ import annotations
-
 from markupsafe import Markup
 
 from confman_tui.presentation.html.palette import CAUSES, MEMBERS, PHASES, STATES, hatching_on

@@ -1,8 +1,6 @@
 """Builds SVG elements with escaped texts, and picks their colours. All styling is in attributes, so that graphs stay
 readable where a policy forbids the page's style sheet, as Jenkins' does."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from markupsafe import Markup, escape

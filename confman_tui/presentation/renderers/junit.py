@@ -1,7 +1,5 @@
 """Lays pages out as JUnit XML: a suite for each, whose properties have its verdict, tiles and warnings."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 import junitparser

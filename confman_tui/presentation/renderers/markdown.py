@@ -4,8 +4,6 @@ Each page becomes a summary, and details that are folded away in a ``<details>``
 such as a paragraph or a table, which `_joined` puts an empty line between. An empty block is left out.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Sequence
 from dataclasses import replace

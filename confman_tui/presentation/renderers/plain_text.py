@@ -4,8 +4,6 @@ Everything here returns `StyledLine`s: lists of (text, style). A *tile* is one m
 drawn in a column behind an edge. Where there are no tiles, the same numbers are in the table, or in a line of *facts*.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import chain, repeat, zip_longest
 from math import ceil

@@ -9,8 +9,6 @@ The cells on one side of the centre are an *arm*. The shaded *band* has the chan
 has its ``words``, the verdict's ``mark``, and the ``reason`` why the row can get no verdict.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from itertools import groupby
 from operator import itemgetter

@@ -5,8 +5,6 @@ round  node   winner  write downtime  client stall  0 s          1.82 s
 2      :6200  :6300             1.25          1.40  ▒▒▒▒▒▒▒▒▒▒▒▒█        ? + ? + 0.04
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from itertools import chain, repeat
 

@@ -1,7 +1,5 @@
 """Fits a table's columns into a width, without cutting or wrapping a cell."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Sequence
 
 from confman_tui.core.text.cell_width import cell_width, padded, wrapped

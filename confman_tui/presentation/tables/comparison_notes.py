@@ -5,8 +5,6 @@ A row is one scenario. A note has a full text and, if it is important enough for
 what differs from run to run. So the same brief note can apply to several rows, and is given once for them all.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 
 from confman_tui.core.text.cell_width import one_line

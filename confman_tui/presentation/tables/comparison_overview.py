@@ -1,7 +1,5 @@
 """The numbers with which every comparison begins: a row for each scenario or step."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from confman_tui.core.text.numbers import UNKNOWN_TEXT

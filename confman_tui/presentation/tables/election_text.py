@@ -1,7 +1,5 @@
 """Formats a run's elections as a table, and their terms and causes as labels."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from confman_tui.checks.client_stall import ClientStall, own_stall_of

@@ -1,7 +1,5 @@
 """The table of a violation's example: a row for each step, with its time, a mark if it is wrong, and its text."""
 
-from __future__ import annotations
-
 from confman_tui.findings.example import Example
 from confman_tui.presentation.tables.table import NO_TABLE, Table, Tone
 from confman_tui.wording.examples import example_lines, example_notes

@@ -1,7 +1,5 @@
 """Formats the results of correctness checks (findings) for the log."""
 
-from __future__ import annotations
-
 from confman_tui.clients.shown_names import NO_NAMES, NodeNames
 from confman_tui.core.text.cell_width import one_line
 from confman_tui.findings.finding import Finding, FindingStatus

@@ -4,8 +4,6 @@ A member is checked for five *signals* (`HEALTH_SIGNALS`), such as whether it re
 is true, false, or None if it was not observed. ``member.works`` sums them up, and can be None too.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Set
 
 from confman_tui.clients.node_names import node_display_name

@@ -1,7 +1,5 @@
 """Lists the leader's longest snapshots of a run, and says how their duration changed."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from confman_tui.core.sizes import format_size

@@ -1,7 +1,5 @@
 """Says what the nodes did during a run: their own timings, and their snapshots."""
 
-from __future__ import annotations
-
 from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.text.numbers import count, per_cent
 from confman_tui.presentation.tables.longest_snapshots import duration_text

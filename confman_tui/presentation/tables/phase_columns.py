@@ -1,7 +1,5 @@
 """The phases of several elections as columns of a table."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from confman_tui.elections.election import Election

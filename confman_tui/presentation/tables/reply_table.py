@@ -1,7 +1,5 @@
 """The table of failed requests: their cause, the node, and what it replied."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace

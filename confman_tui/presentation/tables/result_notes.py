@@ -1,7 +1,5 @@
 """Notes and warnings about a scenario's result. Each is empty if it does not apply."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from datetime import datetime

@@ -1,7 +1,5 @@
 """The table with a row for each scenario, and the notes on how they were measured."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from functools import partial
 

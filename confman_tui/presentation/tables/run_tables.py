@@ -4,8 +4,6 @@
 ``("rate", result.rate and text)`` is a row that only a run with a fixed rate has.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 

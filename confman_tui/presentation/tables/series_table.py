@@ -1,13 +1,9 @@
 """Tabulates the steps of a series of runs."""
 
-from __future__ import annotations
-
 from confman_tui.core.text.numbers import milliseconds, rate
 from confman_tui.presentation.tables.run_tables import confidence_margin_text
 from confman_tui.presentation.tables.table import Table
-from confman_tui.results.curve import (
-    knee_of,
-)
+from confman_tui.results.curve import knee_of
 from confman_tui.results.model import ScenarioResult, SeriesKind
 from confman_tui.results.series import RunSeries, SeriesPoint
 from confman_tui.results.series_text import step_value_text

@@ -1,7 +1,5 @@
 """The `Table` of strings that every renderer shows, and its layout as text."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace

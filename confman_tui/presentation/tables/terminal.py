@@ -1,7 +1,5 @@
 """The width and colours of the stream that a command prints to, and what renderers need to fit text into it."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterable
 from typing import Literal, TextIO

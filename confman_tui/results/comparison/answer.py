@@ -13,8 +13,6 @@ direction, and so at least 1.
 Examples: ``worse: p50 +12.0 %``, ``better: reads are 3.2× as fast``, ``no clear change``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from math import floor, inf
 from typing import NamedTuple

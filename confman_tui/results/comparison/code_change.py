@@ -1,7 +1,5 @@
 """Says whether the two sides of a comparison ran other code: ``build 3f9a21 → c07d4e · commit 1a2b3c4, edited``."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 
 from confman_tui.core.text.cell_width import one_line

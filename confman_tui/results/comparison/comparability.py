@@ -5,8 +5,6 @@ that reads the value as text from a run's `Manifest`. A side of a comparison can
 values of one property. A value that a run did not record differs from no other.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from enum import Enum, auto
 from functools import partial

@@ -6,8 +6,6 @@
 4. Verdicts that something other than the change can explain are withheld, and notes say what casts doubt on the rest.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from dataclasses import replace
 from itertools import chain
@@ -24,11 +22,7 @@ from confman_tui.results.comparison.comparability import (
     setting_differences,
 )
 from confman_tui.results.comparison.counting_rules import measured_differently, notes_on_rules, without_verdicts_on
-from confman_tui.results.comparison.metrics import (
-    ELECTION_METRICS,
-    THROUGHPUT,
-    metrics_to_compare,
-)
+from confman_tui.results.comparison.metrics import ELECTION_METRICS, THROUGHPUT, metrics_to_compare
 from confman_tui.results.comparison.model import (
     REPEAT_WITH_SAME_SETTINGS,
     ComparisonNote,

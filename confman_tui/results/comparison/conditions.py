@@ -1,7 +1,5 @@
 """What a comparison knows of a run besides its metrics and settings."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from enum import StrEnum
 from math import inf

@@ -1,7 +1,5 @@
 """Gives no verdict on a metric that the compared runs have counted by different rules."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Names what happened during a run that its settings don't show, and that makes it unlike other runs."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from enum import StrEnum
 from math import inf

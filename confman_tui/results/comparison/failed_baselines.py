@@ -1,7 +1,5 @@
 """Tells which saved runs are passed over when a baseline is chosen for the user, and says that they were."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 
 from confman_tui.checks.failed_requests import MAX_FAILED_SHARE, MIN_FAILURES

@@ -4,8 +4,6 @@
 values of the old and the new samples, and gives each metric a verdict.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from statistics import fmean, median

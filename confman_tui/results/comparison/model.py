@@ -1,7 +1,5 @@
 """The result of a comparison, as frozen values for tables, files, reports and the TUI."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from enum import IntEnum, StrEnum, auto

@@ -6,8 +6,6 @@ runs on the same nodes. That misses the load of other tools and output folders, 
 had committed few entries. Other systems' nodes count as warm a minute after their start. In names, *new* nodes are cold
 nodes, on either side."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from math import inf
 from statistics import median_low

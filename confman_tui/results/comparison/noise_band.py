@@ -18,8 +18,6 @@ busy machine. Repeats whose ranges are apart can narrow it to 1 point. A verdict
 of the client and those during a fault or an election. A scenario that no longer has any success is always worse.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from dataclasses import replace
 from math import inf

@@ -4,8 +4,6 @@ A `ComparisonNote` has a full text, a brief form for the overview, and a rank th
 overview's few places. A *handicap* is something other than the change that could have slowed one side.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 

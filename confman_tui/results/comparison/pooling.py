@@ -8,8 +8,6 @@ Each repeat of ``--repeat`` is saved as a run of its own, and their manifests sh
 result gives the samples of all its repeats.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from pathlib import Path
@@ -24,16 +22,8 @@ from confman_tui.feature import feature_of_saved
 from confman_tui.history.write_verdict import Verification
 from confman_tui.results.comparison.conditions import conditions_of
 from confman_tui.results.comparison.disturbances import faults_by_key, load_changes
-from confman_tui.results.comparison.metrics import (
-    Sample,
-    latest_run_sample,
-    repetition_samples,
-)
-from confman_tui.results.comparison.model import (
-    ComparisonNote,
-    NoteRank,
-    Side,
-)
+from confman_tui.results.comparison.metrics import Sample, latest_run_sample, repetition_samples
+from confman_tui.results.comparison.model import ComparisonNote, NoteRank, Side
 from confman_tui.results.comparison.notes import notes_on_run
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.model import ScenarioResult

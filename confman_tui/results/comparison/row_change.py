@@ -1,7 +1,5 @@
 """Chooses the changes that stand for a scenario. Each gets a row with a bar, and the answer names no others."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from math import inf
 

@@ -15,8 +15,6 @@ With enough independent samples, a significance test decides. With fewer, a chan
 the *noise band*: the range by which unchanged runs can differ, which `noise_band` computes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from dataclasses import replace
 from itertools import chain, groupby

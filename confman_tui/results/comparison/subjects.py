@@ -1,7 +1,5 @@
 """Names the requests whose p50 has changed, as broadly as the rows of a comparison allow."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from itertools import chain
 from typing import NamedTuple

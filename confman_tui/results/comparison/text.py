@@ -7,8 +7,6 @@ better, worse and no difference, a row's verdict can be:
 - *withheld*: something other than the change, such as failed requests, can explain the difference or hide one.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Sequence
 from datetime import datetime
 from itertools import chain

@@ -4,8 +4,6 @@ Example: 1,000 writes take 10 ms, and 20 time out after 2 s. With those, the p99
 *understated* by a factor of 200. The p50 is not.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from statistics import median

@@ -2,8 +2,6 @@
 
 `new_nodes` estimates which side was cold where that is not recorded."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 
 from confman_tui.results.manifest import Manifest

@@ -6,8 +6,6 @@
 - A lower bound can show that its side has the higher value, but not the lower one.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from dataclasses import replace
 from statistics import median

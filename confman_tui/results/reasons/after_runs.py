@@ -1,7 +1,5 @@
 """What can be stated after the runs: about the last checks, the clean-up, the nodes' data, and a saved run."""
 
-from __future__ import annotations
-
 from msgspec import field
 
 from confman_tui.checks.durability.finding import advice_on_stop

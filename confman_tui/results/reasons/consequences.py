@@ -7,8 +7,6 @@ A finding consists of typed *statements*. ``SomeStatement.read`` returns a state
 another kind. A finding's ``brief`` is its short label.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from confman_tui.checks.crashes import NodeCrashed

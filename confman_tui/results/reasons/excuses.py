@@ -1,8 +1,6 @@
 """A parent's verdict is the worst of its own findings and those of its parts. These are the exceptions that hold for
 any run; a kind of result adds its own in `ParentResult.counted`."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Amends a run by its late phantoms: writes that the cluster rejected, but that appeared after its final check."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

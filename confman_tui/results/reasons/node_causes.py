@@ -9,8 +9,6 @@
 The consequence must lie in the cause's period, so a trouble that came several times explains nothing that has a time.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from math import inf
 

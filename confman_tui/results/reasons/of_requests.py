@@ -1,7 +1,5 @@
 """What can be stated about a run's requests."""
 
-from __future__ import annotations
-
 from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.errors import Reason
 from confman_tui.core.text.numbers import counted

@@ -1,7 +1,5 @@
 """What can be stated about a run or a series, apart from its requests and the checks of the cluster."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from confman_tui.clients.shown_names import NodeNames

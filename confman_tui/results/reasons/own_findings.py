@@ -4,8 +4,6 @@ such as a failed threshold.
 Each `Finding` has the exit code that it leads to. One that is built here with ``EXIT_OK`` is a warning.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from confman_tui.core.errors import (

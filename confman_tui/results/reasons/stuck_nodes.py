@@ -1,7 +1,5 @@
 """The findings on nodes that were stuck at the end of a run. They explain other findings, and change no verdict."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from confman_tui.checks.end_state import STUCK_NODE_ADVICE, NodeNotServing

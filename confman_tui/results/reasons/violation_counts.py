@@ -1,7 +1,5 @@
 """Finds the `ViolationCount` of a finding's reason, and gives one to a finding that has only a text."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import replace
 

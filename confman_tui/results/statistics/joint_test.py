@@ -21,8 +21,6 @@ rate:
 - Each metric's statistic is multiplied by its ``weight``.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Sequence
 from functools import lru_cache

@@ -1,8 +1,6 @@
 """Computes the spread of repeated runs, and whether two sets of runs differ by more than their spread. Each run is one
 sample, because its requests share cluster and machine state and are not independent."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from statistics import fmean, median, stdev

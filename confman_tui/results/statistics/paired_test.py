@@ -19,8 +19,6 @@ would need. With few pairs we find that t by *planting*: we add a constant to th
 the smallest constant with which the test reports the metric.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from functools import lru_cache

@@ -6,8 +6,6 @@ With ``--repeat``, each run has a `ScenarioResult` of its own. `repeated` makes 
 The parent's totals are for display. Its verdict follows from the parts, each of which keeps its own findings.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Detects a run whose throughput climbed or fell so much that its mean describes no part of it."""
 
-from __future__ import annotations
-
 import math
 from array import array
 from collections import defaultdict

@@ -8,8 +8,6 @@ A sample has one value per run, never per request: with 100,000 dependent values
 is too large a dependency, so it is used only in unit tests, to check these functions.
 """
 
-from __future__ import annotations
-
 import math
 from bisect import bisect_left, bisect_right
 from collections import Counter

@@ -1,7 +1,5 @@
 """Aggregates values, and checks a threshold against a value that is exact, a lower bound or unknown."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from math import inf

@@ -1,7 +1,5 @@
 """Checks a limit on write downtime against a run's result, allowing for what the measurement can have missed."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Sequence
 from dataclasses import replace

@@ -6,8 +6,6 @@ chooses the function here, its ``selection`` the requests, and its ``field`` the
 its result.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping, Sequence
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """When a run at a fixed rate has kept up with it, and which thresholds apply to such a run."""
 
-from __future__ import annotations
-
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.thresholds.grammar import Threshold
 from confman_tui.results.thresholds.metrics import MetricFamily, operation_kinds_of

@@ -16,8 +16,6 @@ command-line options. A latency without a unit is in milliseconds, as in k6; any
 fraction below 1, or a percentage with ``%``. The metric is ``requests`` if left out.
 """
 
-from __future__ import annotations
-
 import operator
 import re
 from collections.abc import Callable, Iterable, Sequence

@@ -5,8 +5,6 @@ The session's `ThresholdMonitor` passes each second's sample to `LiveThresholds.
 which our own load generator did not run; `observed` keeps it from failing a threshold.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 
@@ -19,17 +17,9 @@ from confman_tui.measurement.sample import SecondSample
 from confman_tui.results.model import ScenarioResult, ThresholdOutcome, ThresholdState
 from confman_tui.results.standstills import StandstillEffect
 from confman_tui.results.thresholds.bounds import check_value, threshold_result
-from confman_tui.results.thresholds.evaluation import (
-    check_against_result,
-    threshold_value,
-    why_no_requests,
-)
+from confman_tui.results.thresholds.evaluation import check_against_result, threshold_value, why_no_requests
 from confman_tui.results.thresholds.grammar import Threshold
-from confman_tui.results.thresholds.metrics import (
-    ELECTION_CAUSES,
-    MetricFamily,
-    Selection,
-)
+from confman_tui.results.thresholds.metrics import ELECTION_CAUSES, MetricFamily, Selection
 from confman_tui.results.thresholds.observed import ObservedSeconds, as_inconclusive
 from confman_tui.results.thresholds.request_window import WINDOW_TOLERANCE_S, RequestWindow
 from confman_tui.results.thresholds.text import format_threshold_value

@@ -1,7 +1,5 @@
 """The metrics that thresholds can be set on, with their aggregations, units and descriptions."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from enum import Enum, StrEnum

@@ -8,8 +8,6 @@ Example: a store takes 100 ms for each write, and the program is suspended for 6
 taken 6.1 s. ``write.max<1s`` is inconclusive, and ``write.max<50ms`` fails at 100 ms.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from copy import deepcopy
 from dataclasses import replace

@@ -4,8 +4,6 @@
 them, and tells the copies which samples the standstill has *disturbed*.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections import Counter, deque
 from collections.abc import Iterable, Mapping, Sequence
@@ -18,11 +16,7 @@ from confman_tui.measurement.histogram import LatencyCounts
 from confman_tui.measurement.sample import MIN_RATE_SAMPLE_S, OperationSample, SecondSample
 from confman_tui.results.standstills import StandstillEffect
 from confman_tui.results.thresholds.grammar import Threshold
-from confman_tui.results.thresholds.metrics import (
-    NamedRequests,
-    Selection,
-    operation_kinds_of,
-)
+from confman_tui.results.thresholds.metrics import NamedRequests, Selection, operation_kinds_of
 
 WINDOW_TOLERANCE_S = 0.5
 """How far a window's length may deviate, since samples can end late. A shorter sample does not move a window."""

@@ -4,8 +4,6 @@ Write downtime can only be measured while something writes. That is either the w
 that this program sends beside the load every ``probe_s`` seconds (``--probe``; 0 is off, and None is automatic).
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 

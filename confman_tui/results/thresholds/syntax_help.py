@@ -1,7 +1,5 @@
 """The text of ``--help-thresholds``: the threshold syntax and the available metrics."""
 
-from __future__ import annotations
-
 from textwrap import wrap
 
 from confman_tui.results.thresholds.grammar import MAX_WINDOW_S, OPERATORS

@@ -1,7 +1,5 @@
 """Formats thresholds (pass/fail criteria such as ``write.p(99)<50ms``): values, states, and why they fail a run."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 

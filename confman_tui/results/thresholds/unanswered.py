@@ -10,8 +10,6 @@ Example: every fifth write times out after 2 s, and the others take 10 ms.
     write.p(95)<5s    is inconclusive, since nobody knows how long those writes would have taken
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from dataclasses import replace
 

@@ -4,8 +4,6 @@ The cluster is monitored for as long as the command lasts, and the ``timeline`` 
 that a run has in its own result is left out. The others become findings of the command as a whole.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from math import inf
 from operator import itemgetter

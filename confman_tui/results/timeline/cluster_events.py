@@ -1,8 +1,6 @@
 """Session events about the cluster, which are saved with a run and build its `RunTimeline`. Times are epoch seconds on
 the program's steady clock (`confman_tui.core.clock`)."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 import msgspec

@@ -1,7 +1,5 @@
 """Warns of a cluster that keeps electing without our doing."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Iterable, Sequence
 from math import ceil

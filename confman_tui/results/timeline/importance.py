@@ -1,7 +1,5 @@
 """Decides which incidents a summary keeps if not all of them fit."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Sequence
 

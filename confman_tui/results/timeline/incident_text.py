@@ -1,7 +1,5 @@
 """The entries of a run's timeline, and their texts."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from enum import StrEnum
 

@@ -1,7 +1,5 @@
 """Lists what happened in a run. A fault has one entry, and the entries of its effects follow without naming it."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Iterator, Sequence
 from dataclasses import replace

@@ -4,8 +4,6 @@ An election excuses only as much time as elections usually take on that system. 
 because it has a warning of its own.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from math import inf
 

@@ -4,8 +4,6 @@ A *spell* is an observed period in which a node was in one of these conditions. 
 `unexplained_absences` those that remain once elections and injected faults are cut out of them.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from enum import StrEnum

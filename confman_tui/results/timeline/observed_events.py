@@ -1,7 +1,5 @@
 """Those of the `cluster_events` that polls and probe writes give directly. `status` needs no others."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 import msgspec

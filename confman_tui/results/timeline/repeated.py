@@ -5,8 +5,6 @@ the same incident if they had the same kinds of fault, outcome and diagnosis, wh
 of the leader that each ended with an election are one incident, and a fourth without a winner is another.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import NamedTuple
 

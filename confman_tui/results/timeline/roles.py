@@ -4,8 +4,6 @@ Two kinds of observation come in. A `ClusterView` is the state of all nodes afte
 such as the loss of the leader, with a more exact time.
 """
 
-from __future__ import annotations
-
 import math
 from bisect import bisect_right
 from collections import deque

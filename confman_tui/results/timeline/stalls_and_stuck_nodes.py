@@ -1,7 +1,5 @@
 """Adds to a run's result what only its timeline has: when users stalled, and which nodes were stuck in the end."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 

@@ -1,8 +1,6 @@
 """Sums up what monitoring has seen: the leader, the elections by cause, the time without a leader, and the time
 that was not observed. No I/O."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping
 from copy import copy

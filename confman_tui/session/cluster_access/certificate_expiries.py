@@ -1,7 +1,5 @@
 """Keeps the expiry dates of the certificates up to date, so that a long ``watch`` notices their renewal."""
 
-from __future__ import annotations
-
 import asyncio
 
 from confman_tui.clients.discovery.certificates import read_expiries

@@ -1,7 +1,5 @@
 """Diagnoses connection failures, so that error messages name the real cause."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 from collections.abc import Iterator, Sequence

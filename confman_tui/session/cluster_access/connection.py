@@ -1,7 +1,5 @@
 """The connection to the cluster in use, created once the nodes' addresses are known and closed as a whole."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import Callable, Collection

@@ -1,8 +1,6 @@
 """Keeps a run below a node's limit of connections per client address; exceeding it would lock out other local programs.
 A timed-out request counts until the node finishes it, so a stalled user can occupy several connections."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import Sequence

@@ -5,8 +5,6 @@ comparable only if they cover the same revisions: both members must hash up to t
 compacted (dropped old versions of keys) up to the same revision. If comparable hashes differ, the data has diverged.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Mapping, Sequence
 from dataclasses import replace

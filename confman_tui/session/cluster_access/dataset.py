@@ -1,7 +1,5 @@
 """The benchmark's data on the cluster: reserves a tier (a named data set size), seeds, resets and removes it."""
 
-from __future__ import annotations
-
 import asyncio
 import secrets
 from collections.abc import Awaitable, Callable, Sequence

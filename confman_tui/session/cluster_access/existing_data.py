@@ -1,7 +1,5 @@
 """Existing data (``--namespace`` with ``--read-only``), which is only read: never seeded, reserved or removed."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import Sequence

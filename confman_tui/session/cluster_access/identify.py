@@ -5,8 +5,6 @@ Confman or etcd. ``--system`` names it; otherwise it is detected from the nodes'
 that this program has started.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Finds the benchmark's data on a cluster, and decides what of it the command may remove."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Collection
 from dataclasses import replace

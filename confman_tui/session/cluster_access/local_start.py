@@ -1,7 +1,5 @@
 """Starts the demo cluster or a launched one, and identifies its nodes."""
 
-from __future__ import annotations
-
 import asyncio
 import math
 from collections.abc import Callable

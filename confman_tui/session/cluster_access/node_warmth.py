@@ -5,8 +5,6 @@ batches of writes. So a process with fewer is warm too if it has had our warm-up
 from this session and from the saved runs, and is forgotten as soon as any node is restarted.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable, Collection, Iterable, Mapping
 from contextlib import asynccontextmanager

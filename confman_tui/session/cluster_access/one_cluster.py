@@ -4,8 +4,6 @@ Where a system reports a cluster ID or a member list, that decides. Otherwise al
 They may differ during an election, so they get a few election timeouts to agree.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from confman_tui.clients.node_names import NodeAliases

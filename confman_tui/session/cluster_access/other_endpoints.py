@@ -1,7 +1,5 @@
 """Replaces the endpoints in the settings with those that the user types when no cluster was found."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 from typing import Any

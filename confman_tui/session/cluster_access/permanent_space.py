@@ -1,7 +1,5 @@
 """Disk space that no cleanup frees, because the system never deletes large values."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 
 from confman_tui.core.sizes import format_size

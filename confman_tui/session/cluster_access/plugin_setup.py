@@ -4,8 +4,6 @@ A *plug-in* is Python code that tells this program how to talk to a store. `find
 `try_reads` before any node is polled. Both return options, which are added to the name by which the system is loaded.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Mapping, Sequence
 

@@ -1,7 +1,5 @@
 """How much of the cluster's storage quota is free, which limits seeding and writing runs."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from math import inf
 

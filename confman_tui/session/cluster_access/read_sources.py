@@ -1,7 +1,5 @@
 """Chooses the nodes from which keys are read back."""
 
-from __future__ import annotations
-
 import msgspec
 
 from confman_tui.checks.durability.replicas import ReplicaReader

@@ -1,7 +1,5 @@
 """This program's claim on a tier, which keeps other benchmarks away from the same keys."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from confman_tui.clients.client import ClusterClient

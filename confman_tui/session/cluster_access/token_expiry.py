@@ -1,7 +1,5 @@
 """Warns before a run that outlasts its token, on systems that tell the token's lifetime."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Sequence

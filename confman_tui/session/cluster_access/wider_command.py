@@ -1,7 +1,5 @@
 """The user's command line with one more endpoint, for a leader whose address was not given."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from confman_tui.clients.addresses import parse_nodes

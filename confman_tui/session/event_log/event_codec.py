@@ -1,8 +1,6 @@
 """Encodes events as JSON lines, ``[at, "SampleRecorded", {fields}]``, and decodes them. Unknown fields, from later
 versions, are ignored; missing ones get their defaults."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Mapping
 from dataclasses import replace

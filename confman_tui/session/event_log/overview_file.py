@@ -1,7 +1,5 @@
 """Writes the overview of a run's event log (`confman_tui.storage.runs.event_overview`), in the format of that log."""
 
-from __future__ import annotations
-
 import gzip
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The events of a saved run, for a replay. Only the overview and the log's last part are read at first."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """Records the events of a run in the run's folder."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
 

@@ -5,8 +5,6 @@ stay, and of a state the latest is left. Any other event is *news*, and is kept 
 builds on. So elections, faults and downtime are the same in the overview as in the log.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """An ordinary headless run or drill, in a session with a new cluster: an experiment's sample, or a hunt's trial."""
 
-from __future__ import annotations
-
 import contextlib
 from abc import ABC, abstractmethod
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """The saved run of an experiment or a hunt, whose parts are runs on new clusters."""
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Mapping, Sequence
 from pathlib import Path

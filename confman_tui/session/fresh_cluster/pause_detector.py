@@ -1,7 +1,5 @@
 """Notices that this program was suspended or stalled, or that the clock jumped, while a sample was taken."""
 
-from __future__ import annotations
-
 import contextlib
 import signal
 import threading

@@ -1,7 +1,5 @@
 """The interface through which the cluster's `Monitor` tells the session what it observes."""
 
-from __future__ import annotations
-
 from confman_tui.clients.metrics.activity import NodeScrape
 from confman_tui.cluster.downtime.write_stream import WriteActivity
 from confman_tui.cluster.states import ClusterView, Fact, Poll

@@ -1,8 +1,6 @@
 """Measures once a second the CPU used by this program, its machine and the local nodes. To avoid slowing the load, a
 helper thread reads only a few files in ``/proc``; the slow process search runs rarely, or after a process exits."""
 
-from __future__ import annotations
-
 import asyncio
 import math
 import os

@@ -7,8 +7,6 @@ are refreshed for a while; then their evidence is final, and is emitted once to 
 its ``origin``, the time from which its steps are measured, and a downtime by its start.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from math import inf

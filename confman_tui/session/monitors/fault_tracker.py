@@ -1,7 +1,5 @@
 """Injects and undoes faults for key presses, schedules and drills, and reports each step of their life cycle."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Collection, Sequence
 from contextlib import suppress

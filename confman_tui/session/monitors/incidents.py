@@ -12,8 +12,6 @@ While all nodes are away or have only just returned, it is *undecided* whether t
 election in progress is neither reported nor ended until that is known.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Sequence
 from dataclasses import replace

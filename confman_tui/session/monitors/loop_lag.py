@@ -1,7 +1,5 @@
 """Measures how late the session's event loop is: a task sleeps for a fixed time, and sees how late it wakes up."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 

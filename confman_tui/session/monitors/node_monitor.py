@@ -1,7 +1,5 @@
 """Monitors the processes of a demo or launched cluster: their exits, memory, disk space and logs."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Sequence
 

@@ -1,7 +1,5 @@
 """Has the logs and the memory of the user's own nodes read, and tells where each log comes from."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Mapping
 

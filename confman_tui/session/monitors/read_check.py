@@ -1,7 +1,5 @@
 """Checks for stale reads during a run (``--check-reads``) by writing and reading registers (single test keys)."""
 
-from __future__ import annotations
-
 import asyncio
 import secrets
 from collections import Counter, defaultdict

@@ -1,7 +1,5 @@
 """The session's side of the process that reads the nodes' memory, disk space and logs."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import time

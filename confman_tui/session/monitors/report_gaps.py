@@ -1,7 +1,5 @@
 """Finds the time in which one of our child processes was dead or stood still, from the gaps between its reports."""
 
-from __future__ import annotations
-
 from collections import deque
 
 from confman_tui.core.periods import Period

@@ -1,7 +1,5 @@
 """Reports restarts of the whole cluster that this program did not cause. Used on the session's loop."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable
 from dataclasses import replace

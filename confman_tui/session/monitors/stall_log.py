@@ -7,8 +7,6 @@ Example: an election lasts from 10 s to 11 s, and etcd keeps a write that was se
 samples up to 17 s each have a user who is still stalled, so all of them count, and the election's stall is 7 s.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from dataclasses import replace
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Checks a run's thresholds every second, reports their state, and ends the run if one with ``abort`` fails."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from confman_tui.core.clock import Clock

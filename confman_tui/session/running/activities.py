@@ -5,8 +5,6 @@ with two exceptions: scenarios wait in a queue, and starting a local cluster rep
 command*, such as a change of the rate or a fault, runs beside the activity.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Coroutine
 from dataclasses import dataclass, replace
@@ -22,13 +20,7 @@ from confman_tui.core.event_loop import start_task
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.findings.finding import Finding
 from confman_tui.session.cluster_access.connect_errors import SearchStoppedError
-from confman_tui.session.events import (
-    ConfirmationNeeded,
-    DeferredRunDropped,
-    Level,
-    Phase,
-    RunDeferred,
-)
+from confman_tui.session.events import ConfirmationNeeded, DeferredRunDropped, Level, Phase, RunDeferred
 from confman_tui.session.running.series import run_scenarios_in_turn
 from confman_tui.session.session import Session
 from confman_tui.session.shutdown_deadline import CHECK_INTERVAL_S

@@ -1,7 +1,5 @@
 """What an idle dashboard does after a restart of its cluster. Any other activity checks the keys by itself."""
 
-from __future__ import annotations
-
 import asyncio
 
 from confman_tui.session.running.activities import Activity, ActivityRunner

@@ -1,7 +1,5 @@
 """Applies changes requested by the user to settings, the current run's load, the tier (data set size) and the data."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from confman_tui.core.errors import UsageError

@@ -6,8 +6,6 @@ cluster's state is judged only after the read-back, so that what the polls see m
 A run has a *claim* on the keys that it works with. The `ClaimCheck` finds out whether that claim lasted, or whether
 somebody else removed the keys, in which case their loss is not held against the cluster."""
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import replace
 
@@ -15,9 +13,7 @@ from confman_tui.checks.claim import have_keys_expired, without_accusations
 from confman_tui.checks.crashes import crashes_finding
 from confman_tui.checks.data_location import data_location_finding
 from confman_tui.checks.diverged_nodes import nodes_found_right, nodes_found_to_differ
-from confman_tui.checks.end_state import (
-    gray_failures,
-)
+from confman_tui.checks.end_state import gray_failures
 from confman_tui.checks.node_errors import repeated_errors_finding
 from confman_tui.checks.registry import run_checks
 from confman_tui.checks.run_history import RunHistory

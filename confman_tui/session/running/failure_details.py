@@ -8,8 +8,6 @@
 The last two need a local cluster, whose nodes this program has started.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from confman_tui.checks.examples.surroundings import Surroundings

@@ -1,7 +1,5 @@
 """Decides which of a run's failed requests our faults or an election excuse, and which can fail the run."""
 
-from __future__ import annotations
-
 from math import inf
 
 from confman_tui.checks.failed_requests import (

@@ -1,7 +1,5 @@
 """Turns ``--faults`` into the schedule of a run, and rejects impossible faults and commands."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from confman_tui.clients.addresses import host_of, port_of

@@ -3,8 +3,6 @@ each at its offset from the run's first request or after its events. A fault's d
 The schedule halts if an event does not happen, or if a step would remove the quorum by accident.
 `confman_tui.session.running.schedule.waiting` explains how events are awaited."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections import deque

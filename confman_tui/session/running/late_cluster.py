@@ -2,8 +2,6 @@
 
 It tries again only after a change, so that a lasting error, such as a refused API key, stays on the screen."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 from contextlib import suppress

@@ -4,8 +4,6 @@ This is the session's side. A source whose users are not ours gives the engine a
 program can know of the requests is said by the `Workload`, which workers and results have too.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Protocol, override
 

@@ -1,7 +1,5 @@
 """The findings on a run that come from monitoring the cluster, and not from the history of its operations."""
 
-from __future__ import annotations
-
 from confman_tui.checks.alarms import alarms_finding
 from confman_tui.checks.coming_outages import coming_outage_findings
 from confman_tui.checks.end_state import (

@@ -3,8 +3,6 @@
 The progress check is no part: it goes on after the history is closed, and decides how long the nodes get to recover.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import partial
 from typing import override

@@ -1,7 +1,5 @@
 """Turns the settings and a scenario into a `RunPlan`, and estimates how much that run will write."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, replace
 

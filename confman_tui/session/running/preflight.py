@@ -1,7 +1,5 @@
 """Refuses runs that are impossible or would harm the cluster, before anything is written."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 from dataclasses import replace

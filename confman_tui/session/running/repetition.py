@@ -1,7 +1,5 @@
 """The command that repeats a run, with the faults that keys have caused in it, and what must be added to it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Tells writes that resumed after a run's load from those that were not seen to resume."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from confman_tui.checks.end_state import with_late_resumption

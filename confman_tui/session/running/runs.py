@@ -10,8 +10,6 @@ A run may be one *step* of a series (see ``series.py``). A step with an ``object
 If ``session.is_sample``, the run is one of many that ``confman-tui ab`` or ``hunt`` makes, each on a new cluster.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterator
 from contextlib import contextmanager

@@ -1,8 +1,6 @@
 """Decides what a run checks of its seeded keys. Seeding was acknowledged like any write, but its keys are the oldest,
 so they show damage to a snapshot that no write of the run shows."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from confman_tui.checks.run_history import RunHistory

@@ -6,8 +6,6 @@ reserves its tier on the cluster before it writes, so that no other benchmark us
 With ``--read-only``, nothing is reserved or written: "seeding" then lists the keys that the user's namespaces have.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

@@ -8,8 +8,6 @@ A run that starts *fresh* first has the keys of earlier runs removed, so that it
 The *tier* is the chosen size of that data, and also stands for the keys in its namespaces.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
 from dataclasses import replace

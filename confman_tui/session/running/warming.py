@@ -4,8 +4,6 @@ The amount is fixed, since the nodes' rate has a false plateau. On real nodes it
 suite was within 16 % of the second. The requests go to keys of their own, and are in no run and no history.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """A run's own warm-up (``--warmup``). It must not change how full the store is: a fuller store is often slower."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from dataclasses import replace

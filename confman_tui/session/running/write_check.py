@@ -1,7 +1,5 @@
 """Verifies a run's writes: waits for lagging nodes, then reads the writes back from all nodes."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from confman_tui.checks.claim import have_keys_expired, were_keys_removed, without_losses

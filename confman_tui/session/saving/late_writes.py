@@ -1,8 +1,6 @@
 """Finds late phantoms: writes that the cluster rejected but applied after their run was verified. Re-reads the rejected
 writes before the runs' data is removed and at shutdown, and corrects the saved results."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Keeps the data of a failed run's demo or launched nodes in the run's folder."""
 
-from __future__ import annotations
-
 import shutil
 import time
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Tells when a run must stop, so that its writes don't use up the cluster's storage quota."""
 
-from __future__ import annotations
-
 from collections import deque
 
 from confman_tui.workloads.data.space import QuotaSpace

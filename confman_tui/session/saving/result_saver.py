@@ -1,7 +1,5 @@
 """Saves the result of a scenario's run."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 

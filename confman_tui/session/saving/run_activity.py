@@ -1,7 +1,5 @@
 """Sums each node's Raft activity over a run, which may last longer than the monitor keeps its scrapes."""
 
-from __future__ import annotations
-
 from confman_tui.clients.metrics.activity import NodeActivity, sum_of
 from confman_tui.cluster.metrics.history import EVENT_COUNTS_WINDOW_S, MetricsHistory
 

@@ -3,8 +3,6 @@
 Other processes find both, and no run waits for them. They go into a run's manifest when they arrive.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import deque
 from collections.abc import Callable, Collection, Mapping

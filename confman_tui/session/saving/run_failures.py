@@ -1,7 +1,5 @@
 """Records a run's failed requests second by second, so that a check can tell which ones a fault explains."""
 
-from __future__ import annotations
-
 from confman_tui.checks.failed_requests import FailedRequests
 from confman_tui.clients.failure_causes import LOCAL_CAUSES, NOT_THE_CLUSTERS_CAUSES, Cause
 from confman_tui.measurement.failure_rows import texts_of_cause

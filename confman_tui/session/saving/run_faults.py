@@ -1,7 +1,5 @@
 """Collects the faults of one run, for its JSON file and its verdict."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from math import inf

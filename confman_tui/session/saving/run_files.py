@@ -1,8 +1,6 @@
 """The files written during a run: timeline, latency logs and Locust's CSV files. They go to the run's folder (or a
 hidden scratch folder), stay readable if the run is killed, and are published in the output folder when complete."""
 
-from __future__ import annotations
-
 import contextlib
 import shutil
 from collections.abc import Callable, Sequence

@@ -1,7 +1,5 @@
 """Finds the elections and the write downtime that a run may have missed."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 

@@ -1,16 +1,11 @@
 """The load generator's CPU use during a run, and whether it limited the run."""
 
-from __future__ import annotations
-
 from confman_tui.core.clock import Clock
 from confman_tui.measurement.generator_use import GeneratorUseTotals
 from confman_tui.measurement.plan import RunPlan
 from confman_tui.measurement.sample import SecondSample
 from confman_tui.measurement.saturation import GeneratorBound, GeneratorBoundDetector, GeneratorSample
-from confman_tui.session.events import (
-    GeneratorLimitReached,
-    Sink,
-)
+from confman_tui.session.events import GeneratorLimitReached, Sink
 from confman_tui.session.saving.run_standstills import RunStandstills
 
 

@@ -1,7 +1,5 @@
 """What tells a run from others in the run history: its name and its saved parameters."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from confman_tui.measurement.plan import RunPlan

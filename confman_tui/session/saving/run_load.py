@@ -1,7 +1,5 @@
 """The rate and the number of users of a run, as the user changes them while it goes on."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from confman_tui.core.clock import Clock

@@ -1,7 +1,5 @@
 """Collects what the nodes use and log during one run."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Collection
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Builds the result of a scenario's run from what its `ScenarioRun` has recorded."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from confman_tui.checks.reads.availability import Basis, NodeAvailability

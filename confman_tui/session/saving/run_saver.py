@@ -3,8 +3,6 @@ repeat (``--repeat``) has its own folder, because comparisons count runs; the ma
 series has a folder too, the ``parent`` in its steps' manifests. A drill and its load share one folder. A suite has no
 folder: its runs only share its ID."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager

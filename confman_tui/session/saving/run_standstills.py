@@ -1,7 +1,5 @@
 """Announces the standstills of a run's load, and passes them on to the write downtime and the result."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from operator import attrgetter
 

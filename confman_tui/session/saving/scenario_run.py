@@ -5,8 +5,6 @@ sample becomes a row of ``timeline.csv``, with notes on the events since the pre
 
 Afterwards, ``run_result.py`` builds the result from this record, and ``result_saver.py`` saves it."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import ExitStack, contextmanager

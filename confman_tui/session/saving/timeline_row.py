@@ -1,7 +1,5 @@
 """Collects what the next row of a run's timeline file says besides its second's requests."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from confman_tui.clients.metrics.activity import NodeActivity

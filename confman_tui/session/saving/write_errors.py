@@ -1,7 +1,5 @@
 """The errors of writing one run's files."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from confman_tui.findings.finding import Finding

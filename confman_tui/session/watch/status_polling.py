@@ -1,7 +1,5 @@
 """Polls a cluster for ``status``, only until there is evidence for its health."""
 
-from __future__ import annotations
-
 from confman_tui.clients.metrics.activity import HealthMetrics
 from confman_tui.cluster.health.model import ClusterHealth, Role
 from confman_tui.cluster.states import NO_RESPONSE_STATES, REFUSAL_STATES, ClusterView, NodeState

@@ -1,7 +1,5 @@
 """Requests the liveness of members missing from ``--nodes``, for systems whose metrics don't report it."""
 
-from __future__ import annotations
-
 import asyncio
 from contextlib import suppress
 

@@ -6,8 +6,6 @@ should be reported once. An ordinary election or restart also causes problems fo
 separately. A finding with `EXIT_OK` is a warning.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """``confman-tui watch``: monitors a cluster by polling. It writes nothing, runs no load and checks no API key."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterator
 from contextlib import suppress

@@ -1,8 +1,6 @@
 """How faults can be injected: by the demo cluster, local signals or the user's commands. A command is split into words
 once and run without a shell, so a placeholder's value never becomes a word, flag or command of its own."""
 
-from __future__ import annotations
-
 import re
 import shlex
 from collections.abc import Iterable, Mapping, Sequence

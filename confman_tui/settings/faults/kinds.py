@@ -1,7 +1,5 @@
 """The table of faults: what each does to a node, what undoes it, and how it is described."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import KW_ONLY, dataclass
 from enum import StrEnum

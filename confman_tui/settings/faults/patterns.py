@@ -1,7 +1,5 @@
 """The patterns of a hunt: fault schedules that wait for events, each aimed at a rule of Raft."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 from typing import cast
 

@@ -1,8 +1,6 @@
 """Generates the schedule of ``--faults random:N``. A seed must always give the same schedule, so
 further kinds of faults are drawn only on request."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from random import Random

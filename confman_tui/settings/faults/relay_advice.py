@@ -1,7 +1,5 @@
 """What to tell a user whose launched cluster has no relay."""
 
-from __future__ import annotations
-
 
 def missing_relay_text(system: str, launch_file: str = "the launch file") -> str:
     """Return what a link fault needs on a launch without a relay, worded to follow "needs"."""

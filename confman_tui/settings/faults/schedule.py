@@ -8,8 +8,6 @@ A step may also begin or end at an event (see `waits`), hit the node of an earli
 leader after 100 writes until election; kill step:1 after undo for 1s; end after recovery``.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
@@ -18,11 +16,7 @@ import msgspec
 
 from confman_tui.core.limits import SCHEDULE_FILE, read_within
 from confman_tui.core.text.encoding import decode_text
-from confman_tui.settings.faults.kinds import (
-    ALL_FAULTS,
-    POWER_CUT,
-    FaultKind,
-)
+from confman_tui.settings.faults.kinds import ALL_FAULTS, POWER_CUT, FaultKind
 from confman_tui.settings.faults.waits import (
     STEP_PREFIX,
     TIME_PATTERN,

@@ -1,7 +1,5 @@
 """Refuses a fault schedule that the cluster can't carry out, or that would leave it without a quorum for good."""
 
-from __future__ import annotations
-
 from confman_tui.core.quorum import quorum_of
 from confman_tui.core.text.numbers import counted
 from confman_tui.settings.faults.injection import FaultInjectionMethods

@@ -1,8 +1,6 @@
 """The events at which a step of a fault schedule begins (``after``) or ends (``until``), such as ``election + 20
 writes``. Each of the events is awaited in turn."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 from enum import StrEnum

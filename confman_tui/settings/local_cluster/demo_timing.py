@@ -1,7 +1,5 @@
 """The election timeout, heartbeat and round-trip time that the demo cluster's nodes really use."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from confman_tui.core.errors import UsageError

@@ -1,7 +1,5 @@
 """Reads the value of ``--launch``: a folder with a Confman build, an etcd program, or a launch file (TOML)."""
 
-from __future__ import annotations
-
 import os
 import re
 import shutil

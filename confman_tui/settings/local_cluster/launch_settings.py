@@ -4,8 +4,6 @@ The "relay" is this program's proxy between the nodes, which delays or cuts thei
 faults. A launch has one only if it starts etcd, or if its file routes the nodes' traffic through the relay.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from confman_tui.core.errors import UsageError

@@ -1,7 +1,5 @@
 """Confines ``--lose-unsynced``, which destroys data, to the folders that this program creates and removes."""
 
-from __future__ import annotations
-
 from confman_tui.core.errors import UsageError
 from confman_tui.settings.command_table import ClusterUse
 from confman_tui.settings.sources.origins import Rank, SettingsDraft

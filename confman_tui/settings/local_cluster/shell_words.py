@@ -5,8 +5,6 @@ are. Within the script of ``sh -c "..."``, such things are allowed. The time tha
 text's length.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 from pathlib import Path

@@ -1,7 +1,5 @@
 """``--as-trial``: the settings that it stands for, which all trials of a hunt share."""
 
-from __future__ import annotations
-
 from confman_tui.core.errors import UsageError
 from confman_tui.settings.options import Settings
 from confman_tui.settings.options.hunt import MIN_RECOVERY_S

@@ -1,8 +1,6 @@
 """Defines all settings as fields of `Settings`, in one module for each heading of ``--help``. Flags, environment
 variables, file keys, ``--help`` and ``--print-config`` are all derived from these fields."""
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, fields, replace

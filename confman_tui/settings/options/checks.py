@@ -1,8 +1,6 @@
 """Settings for checking a run's writes, reads and thresholds."""
 # ruff: noqa: RUF009 (the calls make dataclass fields, not defaults)
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from functools import partial
 

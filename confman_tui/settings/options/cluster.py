@@ -1,8 +1,6 @@
 """Settings for the cluster's addresses, credentials and health polling."""
 # ruff: noqa: RUF009 (the calls make dataclass fields, not defaults)
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path

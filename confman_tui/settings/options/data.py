@@ -1,7 +1,5 @@
 """Settings for the data that is seeded, read, written and left in the cluster."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from functools import partial
 

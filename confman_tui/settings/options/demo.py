@@ -1,8 +1,6 @@
 """Settings of the demo cluster, and of a launched cluster, which is run in the same way."""
 # ruff: noqa: RUF009 (the calls make dataclass fields, not defaults)
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from functools import partial

@@ -1,7 +1,5 @@
 """Settings of ``confman-tui ab``."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass, field, fields
 from functools import partial

@@ -1,7 +1,5 @@
 """Settings for injecting faults in benchmark runs and in drills (rounds of one fault and the recovery from it)."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from functools import partial
 from typing import Any

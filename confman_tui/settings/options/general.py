@@ -1,7 +1,5 @@
 """General settings: confirmation, the settings file, contexts and key bindings."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from functools import partial

@@ -1,7 +1,5 @@
 """Settings that choose the load: scenarios, workloads and locustfiles, and the limits of a series."""
 
-from __future__ import annotations
-
 import shlex
 from dataclasses import dataclass
 from functools import partial

@@ -1,7 +1,5 @@
 """Settings of the monitoring commands ``watch`` and ``status``."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from functools import partial
 

@@ -2,8 +2,6 @@
 and in ``run.json``, and its effect on comparisons all follow from that declaration."""
 # ruff: noqa: RUF009 (the calls make dataclass fields, not defaults)
 
-from __future__ import annotations
-
 from dataclasses import dataclass, fields
 from functools import partial
 from typing import Any

@@ -1,7 +1,5 @@
 """Settings of the local and remote worker processes that generate load."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from functools import partial
 

@@ -1,7 +1,5 @@
 """``--from-env``: translates the environment variables of ``etcdctl``, ``consul`` and ``vault`` into settings."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from dataclasses import replace

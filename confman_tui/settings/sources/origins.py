@@ -1,7 +1,5 @@
 """The sources of settings (flag, environment, file, default), and their order: the higher rank wins."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass, field, replace
 from enum import IntEnum

@@ -1,8 +1,6 @@
 """Finds the source of each setting: a flag, ``--from-env``, an environment variable or the settings file. A context is
 a named table of settings in that file, ``[contexts.NAME]``."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path

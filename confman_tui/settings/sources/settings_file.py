@@ -1,7 +1,5 @@
 """Reads the settings file: TOML with settings named like the flags, ``[contexts.NAME]``, and ``[keys]`` for hotkeys."""
 
-from __future__ import annotations
-
 import re
 import stat
 from collections.abc import Mapping

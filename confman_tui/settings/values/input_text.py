@@ -1,7 +1,5 @@
 """Normalises typed and pasted text, and quotes it in error messages."""
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from collections.abc import Iterable

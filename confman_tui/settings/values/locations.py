@@ -1,7 +1,5 @@
 """Parsers of paths, ports and addresses, and of number pairs (terminal size, election timeout)."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Callable

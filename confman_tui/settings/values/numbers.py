@@ -1,7 +1,5 @@
 """Parses numbers as people write them: thousands, decimals, exponents, units and lists."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from decimal import Decimal

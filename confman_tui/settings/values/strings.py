@@ -1,7 +1,5 @@
 """Parsers of text settings: switches, choices, names, labels, secrets and key bindings."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from dataclasses import dataclass, field

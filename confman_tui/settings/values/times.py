@@ -1,7 +1,5 @@
 """Parsers of durations and points in time."""
 
-from __future__ import annotations
-
 import re
 import time
 from collections.abc import Callable

@@ -1,8 +1,6 @@
 """Reads CSV files of results, even after an editor or spreadsheet has changed the separator, decimal mark or digit
 grouping, or added rows above the heading. Anything ambiguous is refused with its line number."""
 
-from __future__ import annotations
-
 import csv
 import io
 import re

@@ -1,8 +1,6 @@
 """Writes what happened to the cluster as JSON and CSV: elections, node recoveries, and the results of the durability
 and read checks."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import fields, replace
 from itertools import chain

@@ -1,7 +1,5 @@
 """Describes how a result was measured: versions, machine, cluster and settings."""
 
-from __future__ import annotations
-
 import os
 import platform
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """Reads a saved run's event log (`confman_tui.session.event_log`), skipping damaged parts."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping
 from pathlib import Path
 from typing import Any, NamedTuple

@@ -1,7 +1,5 @@
 """Writes JSON and CSV files atomically, and reads and validates JSON. File errors raise ResultsError."""
 
-from __future__ import annotations
-
 import csv
 import json
 import os

@@ -1,7 +1,5 @@
 """`HealthChanged` in an event log. A finding is saved with its words, which every version reads, and its ``data``."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from dataclasses import replace
 from typing import Any, Final

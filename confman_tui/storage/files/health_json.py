@@ -1,7 +1,5 @@
 """Serializes a cluster's health as JSON, for the ``status`` command and the events of the ``watch`` command."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from confman_tui.cluster.health.findings.health_finding import HealthFinding

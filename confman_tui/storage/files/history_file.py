@@ -1,8 +1,6 @@
 """Writes and reads ``history.bin.gz``, which has a run's operations and the reads that verified them afterwards. The
 file is one line of JSON (`_Header`) followed by packed binary records. The gzip checksum reveals damage."""
 
-from __future__ import annotations
-
 import gzip
 import zlib
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Copies the fields of a model value into a JSON document."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import msgspec

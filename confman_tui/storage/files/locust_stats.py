@@ -1,7 +1,5 @@
 """Reads the ``_stats.csv`` files that stock Locust writes with ``--csv``."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from pathlib import Path
 

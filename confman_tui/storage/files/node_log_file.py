@@ -1,7 +1,5 @@
 """Writes and reads ``nodes.log``: the merged logs of a run's nodes, as plain text."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping, Sequence
 from datetime import datetime

@@ -1,7 +1,5 @@
 """Writes each file under a temporary name until it is fsynced, so a failed write or a kill keeps earlier results."""
 
-from __future__ import annotations
-
 import contextlib
 import errno
 import io

@@ -1,7 +1,5 @@
 """Unpacks the lines of a file of several gzip members (independently compressed parts), and goes on after damage."""
 
-from __future__ import annotations
-
 import mmap
 import zlib
 from collections.abc import Iterator

@@ -5,8 +5,6 @@ script. A file may be replaced only if it is our own unchanged copy. `DIGESTS_NA
 published it. A file that it does not vouch for is still ours if a saved run has the same.
 """
 
-from __future__ import annotations
-
 import glob
 import hashlib
 from collections.abc import Callable, Iterable, Iterator

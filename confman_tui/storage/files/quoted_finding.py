@@ -1,7 +1,5 @@
 """A saved health finding of which only the words can be read, such as one of a kind that a later version has added."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

@@ -1,7 +1,5 @@
 """`ResultFiles`: how a kind of result is saved and loaded."""
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections.abc import Mapping, Sequence
 from pathlib import Path

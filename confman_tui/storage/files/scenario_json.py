@@ -10,8 +10,6 @@ Keys are the model's field names, but times are ISO texts and derived metrics ar
 `ScenarioResult.outcome` are at the top level. ``copied_fields(x, "a")`` is short for ``{"a": x.a}``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import fields, replace
 from typing import Any

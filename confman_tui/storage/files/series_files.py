@@ -1,7 +1,5 @@
 """Converts a series to JSON and back, and writes its files. That may raise ResultsError."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import replace
 from pathlib import Path

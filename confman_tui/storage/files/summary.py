@@ -1,7 +1,5 @@
 """Writes a scenario's ``_summary.json``, and builds the document that ``--json`` prints."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path

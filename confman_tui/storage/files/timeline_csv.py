@@ -5,8 +5,6 @@ A value that each node has gets a column for each, named with the node: ``state 
 was released keeps its position, so new ones come last.
 """
 
-from __future__ import annotations
-
 import contextlib
 import csv
 from collections.abc import Iterator, Mapping, Sequence

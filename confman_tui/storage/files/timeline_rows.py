@@ -1,7 +1,5 @@
 """Reads ``_timeline.csv``: load metrics and the cluster's state for each second."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import lru_cache

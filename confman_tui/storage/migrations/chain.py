@@ -1,7 +1,5 @@
 """Takes saved JSON from the release that wrote it to today's format, one release at a time."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Mapping
 from typing import Any

@@ -4,8 +4,6 @@ Today, throughput is counted over the measured window. It excludes the wait for 
 that were still queued at the window's end. A saved run keeps its values. Its steps note each rule of its release, with
 the metrics that the rule could have changed in this run."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from enum import StrEnum
 

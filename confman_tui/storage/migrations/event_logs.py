@@ -1,7 +1,5 @@
 """Takes the lines of an event log to today's format, before they become events."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Final, Protocol
 

@@ -1,7 +1,5 @@
 """Takes a saved ``experiment.json`` to today's format. A ``hunt.json`` has only gained optional fields."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from confman_tui.storage.migrations import to_0_7, to_0_13

@@ -4,8 +4,6 @@ They lie directly in the output folder, in files whose names begin alike, such a
 derive a `Manifest` from the result's JSON, and copy the files into a new folder under ``runs/``.
 """
 
-from __future__ import annotations
-
 import glob
 import shutil
 from collections.abc import Iterator

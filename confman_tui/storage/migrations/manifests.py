@@ -3,8 +3,6 @@
 A step gets the run's folder too, for what only the files beside the manifest tell. A step can't derive a verdict. It
 empties the ``state`` of one that was saved by other rules, and the store derives it."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Final
 

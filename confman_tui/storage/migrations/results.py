@@ -1,7 +1,5 @@
 """Takes the saved JSON of a result, a drill or a series to today's format."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from confman_tui.results.manifest import Manifest

@@ -1,7 +1,5 @@
 """Finds the results inside an event. They have the fields of `ScenarioResult`, and not those of a result's file."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Reads the other files of a saved run for a step of its manifest."""
 
-from __future__ import annotations
-
 import contextlib
 from pathlib import Path
 

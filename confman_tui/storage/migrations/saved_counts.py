@@ -1,7 +1,5 @@
 """Recovers the counts of violations from the words of saved reasons, which were all that 0.12.0 and earlier saved."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 

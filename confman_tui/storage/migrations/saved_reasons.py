@@ -1,7 +1,5 @@
 """Upgrades an exit reason that was saved as text: in a result, a drill, a watch or an experiment's sample."""
 
-from __future__ import annotations
-
 from confman_tui.core.errors import Reason
 from confman_tui.core.text.cell_width import one_line
 from confman_tui.storage.migrations.chain import Document

@@ -1,7 +1,5 @@
 """Gives a sentence that was saved without its data today's terms."""
 
-from __future__ import annotations
-
 import re
 
 _PRESENT_BY_OLD_PHRASE = {

@@ -1,7 +1,5 @@
 """What 0.10.0 changed."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 from math import inf
 from pathlib import Path

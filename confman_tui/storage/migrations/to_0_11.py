@@ -1,7 +1,5 @@
 """What 0.11.0 changed."""
 
-from __future__ import annotations
-
 from math import inf
 from pathlib import Path
 

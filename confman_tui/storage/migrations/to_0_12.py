@@ -1,7 +1,5 @@
 """What 0.12.0 changed."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from confman_tui.storage.migrations.chain import Document

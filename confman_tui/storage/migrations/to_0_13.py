@@ -1,7 +1,5 @@
 """What 0.13.0 changed."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from confman_tui.core.errors import ExitReason

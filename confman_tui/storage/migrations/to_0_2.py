@@ -1,7 +1,5 @@
 """What 0.2.0 changed."""
 
-from __future__ import annotations
-
 from confman_tui.clients.shown_names import NO_NAMES
 from confman_tui.elections.election import Election
 from confman_tui.history.write_verdict import Breach

@@ -1,7 +1,5 @@
 """What 0.3.0 changed."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import msgspec

@@ -1,7 +1,5 @@
 """What 0.7.0 changed."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from contextlib import suppress

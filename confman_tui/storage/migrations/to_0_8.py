@@ -1,7 +1,5 @@
 """What 0.8.0 changed."""
 
-from __future__ import annotations
-
 from confman_tui.storage.files.health_event import findings_in
 from confman_tui.storage.migrations.chain import Document
 

@@ -1,7 +1,5 @@
 """What 0.9.0 changed."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 from typing import Final

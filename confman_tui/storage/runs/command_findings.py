@@ -1,7 +1,5 @@
 """Saves what a command has found outside its runs, in the ``run.json`` of the last of them."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import msgspec

@@ -8,8 +8,6 @@ The overview holds nothing that the log lacks. A short run or an earlier version
 only up to the damage: the rest is then read from the log.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Iterator
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Asks git about the repository of the working directory."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import signal

@@ -1,8 +1,6 @@
 """Writes a run's ``read.hlog`` and ``write.hlog``: one histogram per second, even if idle, in HdrHistogram's log format
 1.2. Values are µs, each line's maximum is ms, and times are seconds from the run's start."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from datetime import datetime
 from pathlib import Path

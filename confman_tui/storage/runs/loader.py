@@ -1,7 +1,5 @@
 """Loads a saved run for the TUI, reports and `runs show`, skipping unreadable files."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Writes and reads a saved run's ``run.json``."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """Collects machine, version and process details for run manifests. That takes about 10 ms: do it once."""
 
-from __future__ import annotations
-
 import os
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """Reads the JSON file of a result, and finds its kind's `ResultFiles`. An unusable file raises ResultsError."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """`RunData`: all that is saved of one run, read for showing it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
@@ -16,13 +14,7 @@ from confman_tui.results.run_kind import RunKind
 from confman_tui.results.statistics.repeats import repeated
 from confman_tui.results.timeline.run_timeline import RunTimeline
 from confman_tui.results.tree import AnyResult, with_run
-from confman_tui.results.verdict import (
-    ABORTED,
-    Verdict,
-    verdict_from_reasons,
-    verdict_of,
-    verdict_of_watch,
-)
+from confman_tui.results.verdict import ABORTED, Verdict, verdict_from_reasons, verdict_of, verdict_of_watch
 from confman_tui.storage.files.series_files import SERIES_SUFFIXES
 from confman_tui.storage.files.timeline_rows import Timeline
 from confman_tui.storage.migrations.from_events.timeline import with_outages_and_node_names

@@ -1,7 +1,5 @@
 """Creates and updates the folder of one saved run."""
 
-from __future__ import annotations
-
 import contextlib
 import shutil
 import threading

@@ -1,7 +1,5 @@
 """Lists, finds, labels and removes the saved runs of an output folder."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import shutil

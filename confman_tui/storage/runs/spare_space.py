@@ -1,7 +1,5 @@
 """Disk space that is kept free for ``run.json``, so that a run on a disk that has filled can still record that."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import tempfile

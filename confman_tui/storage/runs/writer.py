@@ -1,7 +1,5 @@
 """Saves results in the run's own folder, then publishes them: writes them to the top of the output folder too."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping
 from contextlib import AbstractContextManager
 from dataclasses import dataclass, replace

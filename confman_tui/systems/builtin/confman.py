@@ -1,7 +1,5 @@
 """Confman: a replicated configuration store with an HTTP API."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, Final

@@ -1,7 +1,5 @@
 """The Prometheus metric names of Confman's nodes (from its Raft library, DotNext), and their labels and values."""
 
-from __future__ import annotations
-
 from typing import Final
 
 PATH: Final = "/metrics"

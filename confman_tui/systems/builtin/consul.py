@@ -1,8 +1,6 @@
 """Consul 1.7 and newer: its key-value store. Values are sent raw and come back as base64 in JSON. Errors are plain
 text, mostly with status 500, so they are classified by their text. A missing key or list is an empty 404."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Callable, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Reads Consul's health data, and defines its health checks and the replication lag limit of its autopilot."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from typing import Any, Final

@@ -2,8 +2,6 @@
 JSON POST; keys and values are base64, and 64-bit numbers are strings. Fields that are zero, false or empty are omitted.
 Builds differ in the spaces after commas, and in the HTTP status of the same error."""
 
-from __future__ import annotations
-
 import json
 import re
 from base64 import b64decode, b64encode

@@ -1,7 +1,5 @@
 """Parses etcd's health data, and defines its health checks and the limits from its FAQ and alerts (contrib/mixin)."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from typing import Any, Final

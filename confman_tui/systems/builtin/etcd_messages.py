@@ -2,8 +2,6 @@
 built for the gateway, and `confman_tui.clients.grpc` translates them by these tables. A new call needs a row in
 `METHODS`, and its messages. Field numbers and types are those of etcd's ``rpc.proto`` and ``kv.proto``."""
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 

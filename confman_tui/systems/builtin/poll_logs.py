@@ -4,8 +4,6 @@ A line is known to be about one of ours by its key, which only our monitoring us
 request error" names no request, so it may be about another client's.
 """
 
-from __future__ import annotations
-
 import re
 from functools import lru_cache
 

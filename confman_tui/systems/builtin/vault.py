@@ -4,8 +4,6 @@ Written as a plug-in, with nothing but the public interface. Vault reports no te
 own IDs, so the leader is named by its API address and members are only counted.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from datetime import datetime

@@ -1,7 +1,5 @@
 """Presents a `confman_tui.plugin.Plugin` to the rest of the program as a `System`."""
 
-from __future__ import annotations
-
 import inspect
 from collections.abc import Sequence
 from contextlib import suppress

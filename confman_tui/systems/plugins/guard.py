@@ -1,7 +1,5 @@
 """The only place that calls a plug-in's methods, so that its mistakes are not blamed on the store or this program."""
 
-from __future__ import annotations
-
 import json
 import sys
 import traceback

@@ -1,7 +1,5 @@
 """The reads and writes of single keys through a plug-in. All methods may raise PluginCallError."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from confman_tui.plugin import Response

@@ -1,7 +1,5 @@
 """Implements watches and leases for Consul, with blocking queries and sessions."""
 
-from __future__ import annotations
-
 import json
 from base64 import b64decode, b64encode
 from urllib.parse import quote

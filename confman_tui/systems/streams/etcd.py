@@ -1,7 +1,5 @@
 """etcd's watches and leases, in the form of its JSON gateway; the gRPC transport transcodes them."""
 
-from __future__ import annotations
-
 import json
 from base64 import b64decode
 

@@ -1,7 +1,5 @@
 """What a system must provide for the watch and lease workloads."""
 
-from __future__ import annotations
-
 from collections.abc import Generator, Sequence
 from enum import IntEnum
 from typing import Any, NamedTuple, Protocol

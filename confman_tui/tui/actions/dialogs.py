@@ -1,7 +1,5 @@
 """Actions that open a dialog: settings of the next runs, results, help, the command palette."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import partial
 from typing import cast

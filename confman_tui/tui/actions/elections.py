@@ -1,7 +1,5 @@
 """Opens the election view: by its key, from an event, or from a band of the timeline."""
 
-from __future__ import annotations
-
 from confman_tui.tui.base_app import BaseApp
 from confman_tui.tui.election.screen import ElectionScreen
 from confman_tui.tui.election_messages import BandClicked, ElectionChosen

@@ -1,7 +1,5 @@
 """Actions on nodes: injecting and undoing faults (kill, pause, isolate)."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from functools import partial
 

@@ -1,7 +1,5 @@
 """Actions on the selected node."""
 
-from __future__ import annotations
-
 from confman_tui.tui.base_app import BaseApp, Panes
 
 

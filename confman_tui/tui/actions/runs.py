@@ -6,8 +6,6 @@ an action only if `tui.keys.availability` allows it.
 Before the first run, the session *seeds* the cluster: it writes a fixed set of keys, whose size is called the *tier*.
 """
 
-from __future__ import annotations
-
 from confman_tui.session.events import Phase
 from confman_tui.settings import scenarios
 from confman_tui.settings.volume import SeedVolume

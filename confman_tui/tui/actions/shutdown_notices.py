@@ -1,7 +1,5 @@
 """Keeps a warning from being printed twice after the dashboard has closed: as a notice, and in the summary."""
 
-from __future__ import annotations
-
 from confman_tui.clients.shown_names import NodeNames
 from confman_tui.results.command import CommandResult
 from confman_tui.session.events import NoticeGiven

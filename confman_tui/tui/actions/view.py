@@ -1,7 +1,5 @@
 """Actions that change the view: time window, graphs, event log and screenshots. Data collection is unaffected."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from datetime import datetime
 

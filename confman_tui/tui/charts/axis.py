@@ -11,8 +11,6 @@ that applies is shown:
 Each of them can also be "frozen" ("held" in the title): the window's clock stops, while data is still collected.
 """
 
-from __future__ import annotations
-
 import math
 import time
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Terminal cells, of which the lanes and graphs are put together."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from operator import itemgetter
 

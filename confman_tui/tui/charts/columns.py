@@ -7,8 +7,6 @@ Steps and columns have different edges, so a step's counts are shared by time. E
 from 1.5 s to 2.5 s with 100 writes gives 50 to the first column and 50 to the second. Both get its latencies.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace

@@ -6,8 +6,6 @@ not observed. The newest columns don't count as gaps while their values can stil
 In write downtime, the cluster acknowledges no write at all. In a client stall, the load's users are kept waiting.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Sequence
 from itertools import groupby

@@ -4,8 +4,6 @@ At each redraw, a `TimePlot` gets the `PlotView` (the visible period and its dat
 some `Series`, each with a value per column. That says what the graph shows; `stack` lays it out and has it drawn.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from functools import cached_property

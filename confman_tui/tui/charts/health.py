@@ -1,7 +1,5 @@
 """Graphs of the nodes' health: health check latency, heartbeats and WAL fsyncs."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from typing import Literal
 

@@ -1,7 +1,5 @@
 """The marks of the nodes' log lines."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from functools import lru_cache

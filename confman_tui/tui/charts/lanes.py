@@ -1,7 +1,5 @@
 """Draws the lanes of the cluster's timeline: one for each node, and those of writes, reads and Raft terms."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 from dataclasses import dataclass, field

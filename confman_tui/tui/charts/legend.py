@@ -1,7 +1,5 @@
 """Lays out a graph's title and legend. The legend tells the series apart, on further rows or in a shorter form."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from rich.cells import cell_len

@@ -1,7 +1,5 @@
 """Chooses the legend in the timeline's border: the marks that are in the picture and don't explain themselves."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple

@@ -4,8 +4,6 @@ The functions change rows of cells in place. A cell is (glyph, role), where the 
 ``warn`` is a foreground colour, and ``warn on stall`` also has a background.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 

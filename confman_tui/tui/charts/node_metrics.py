@@ -5,8 +5,6 @@ or "assessments" of the cluster's health (`ClusterHealth`). Each value becomes a
 the highest value of the periods that cover it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from itertools import pairwise
 

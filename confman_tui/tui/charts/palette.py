@@ -2,8 +2,6 @@
 up, such as ``p99``. Green is success, amber a warning, red a failure or write downtime, blue and violet percentiles.
 Neighbouring colours differ with deuteranopia or protanopia too, and nothing is shown by colour alone."""
 
-from __future__ import annotations
-
 from confman_tui.clients.failure_causes import Cause
 from confman_tui.cluster.states import NodeState
 

@@ -1,7 +1,5 @@
 """A graph or a stack of graphs that is complete but for its series, which the renderer process draws."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from itertools import repeat

@@ -4,8 +4,6 @@ A plot has a value for each column in each of its series: bars, lines and failur
 a height in terminal rows, and the renderer draws the resulting `Layer`s one over the other.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Sequence
 

@@ -5,8 +5,6 @@ renderer draws over it, and a function that adds the marks afterwards. From left
 graph's columns and, if there is room, the names of the lines.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple
 

@@ -13,8 +13,6 @@ ticks. A column of the grid is therefore ``margin`` columns further right in the
 4. `_Marks` notes what goes on top of them, once they are drawn.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from itertools import accumulate

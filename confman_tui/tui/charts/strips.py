@@ -1,7 +1,5 @@
 """Turns rows of text and style numbers into Textual strips, and finds changed cells to cut terminal traffic."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from itertools import groupby
 from operator import itemgetter

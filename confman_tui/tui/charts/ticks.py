@@ -5,8 +5,6 @@ what one row is worth, so that the range fits and round values fall on edges. `L
 range that it is given: they widen it at once, but narrow it only after a delay.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass

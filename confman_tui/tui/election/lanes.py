@@ -1,7 +1,5 @@
 """Draws an election's picture as lines of text: the lanes, the phases below them, and the legend."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from itertools import groupby
 

@@ -1,7 +1,5 @@
 """Draws the load's throughput and latency below an election's lanes, in the lanes' columns."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from math import ceil, floor, log10

@@ -5,8 +5,6 @@ would leave the list too few rows moves to the list's end, so that everything ca
 that is the notes and the legend. Rows that the list can spare go to the graphs of the load.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """The pane that shows an election's picture, with a cursor in its list of events."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from textual.content import Content

@@ -1,7 +1,5 @@
 """The election view: one election on the whole screen, below the cluster's present state."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 from typing import ClassVar, Protocol, cast

@@ -1,7 +1,5 @@
 """The dialogs with a run's failed requests, and with one group's whole reply."""
 
-from __future__ import annotations
-
 from typing import ClassVar, cast
 
 from textual.app import ComposeResult

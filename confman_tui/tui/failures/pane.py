@@ -1,7 +1,5 @@
 """The table of failure groups, with a cursor that stays on its group while counts and order change."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import ClassVar

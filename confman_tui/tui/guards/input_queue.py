@@ -12,8 +12,6 @@ Input that can't have been meant for the screen that would get it is dropped:
 - what was typed ahead for a field that did not open, or for a dialog that closed by itself.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import deque
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """`Action`: what a key does, and how it is named."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 

@@ -1,7 +1,5 @@
 """Decides which actions are available now, and explains why the others are not."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from confman_tui.cluster.states import ClusterView, NodeState
@@ -11,13 +9,7 @@ from confman_tui.session.events import Phase
 from confman_tui.settings.faults.kinds import ALL_FAULTS, FaultKind
 from confman_tui.settings.faults.relay_advice import can_use_relay
 from confman_tui.tui.keys.feature_actions import FeatureAction, Needs
-from confman_tui.tui.keys.table import (
-    FAULTS_NOT_ALLOWED_TEXT,
-    NO_KEY,
-    RUN_ACTION_PREFIX,
-    dashboard_keys,
-    shown_key,
-)
+from confman_tui.tui.keys.table import FAULTS_NOT_ALLOWED_TEXT, NO_KEY, RUN_ACTION_PREFIX, dashboard_keys, shown_key
 from confman_tui.tui.layout import Pane
 from confman_tui.tui.state.rows import Row, row_of_result
 from confman_tui.tui.state.steps import ListedStep

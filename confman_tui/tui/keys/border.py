@@ -1,7 +1,5 @@
 """The keys that a dialog or a pane offers in its lower border. A click on one presses it."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from textual.content import Content

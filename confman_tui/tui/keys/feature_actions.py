@@ -1,7 +1,5 @@
 """How a feature declares an action, with its places in the key table, the key bar, the menu and the help."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from enum import Enum, auto
 from typing import NamedTuple, override

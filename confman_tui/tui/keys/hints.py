@@ -4,8 +4,6 @@ Each entry has a rank, and a lower rank is more important: a narrow key bar drop
 longest. Only the order of the numbers matters, except that an action of `RARE_RANK` or more is never shown.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from enum import Enum, auto

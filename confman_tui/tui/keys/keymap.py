@@ -7,8 +7,6 @@ A scenario of the user's own, such as a locustfile, can have a letter key that r
 moves to a function key.
 """
 
-from __future__ import annotations
-
 import unicodedata
 from collections.abc import Iterable, Mapping
 

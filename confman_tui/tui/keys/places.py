@@ -6,8 +6,6 @@ A place is counted from the left or the right edge, and its label never changes.
 whenever it is shown at one width. The *area* between the places has the keys of the moment, or of the focused pane.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Finds the actions that a word in the command palette asks for."""
 
-from __future__ import annotations
-
 import re
 
 from confman_tui.tui.keys.action import Action

@@ -3,8 +3,6 @@
 A key calls the app's method that is named after its action: ``a`` is "suite", and calls ``action_suite``. The keys of
 the features all call ``action_feature``."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, replace
 from functools import cache, cached_property, partial

@@ -1,7 +1,5 @@
 """The faults that are offered for one node. The injector still checks the one that is chosen."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from itertools import chain, repeat
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Lays out names and values in aligned columns."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from itertools import chain, repeat

@@ -1,7 +1,5 @@
 """The names and values in the node view's grid. They include all that the node's card leaves out."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 from dataclasses import replace
 

@@ -4,8 +4,6 @@ Two sources know of a node. Its *view* (`NodeView`) comes from the status polls 
 (`MemberHealth`) comes from the cluster's health check, which also knows members that have no endpoint here.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Collection, Iterator
 

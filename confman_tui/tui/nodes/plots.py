@@ -1,7 +1,5 @@
 """The graphs of the node view. One for which the node has reported nothing is left out."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from confman_tui.clients.metrics.activity import Durations

@@ -1,7 +1,5 @@
 """The node view: one node's state, its own graphs up to the present, its metrics and its log, on the whole screen."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import ClassVar, Protocol, cast
 

@@ -1,7 +1,5 @@
 """What the node view says of a node's snapshots."""
 
-from __future__ import annotations
-
 from confman_tui.core.sizes import format_size
 from confman_tui.core.text import numbers
 from confman_tui.tui.state.frame import Frame

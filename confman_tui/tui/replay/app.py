@@ -1,7 +1,5 @@
 """The replay app: the live dashboard's panes and dialogs, with playback keys and an adjustable clock."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import replace
 from typing import ClassVar

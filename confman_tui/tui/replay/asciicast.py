@@ -1,8 +1,6 @@
 """Writes a terminal recording as asciicast v3 (docs.asciinema.org/manual/asciicast/v3): a JSON header, then a line
 ``[seconds since the last line, code, text]`` per output (``o``), marker (``m``) or exit (``x``)."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 import msgspec

@@ -1,7 +1,5 @@
 """The elections and faults of a recording: where a replay can jump to, and what an export marks."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from dataclasses import dataclass
 

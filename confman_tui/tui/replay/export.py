@@ -1,7 +1,5 @@
 """``confman-tui export ID``: records the replay of a saved run as an asciicast, without a terminal."""
 
-from __future__ import annotations
-
 import asyncio
 import sys
 from collections.abc import Callable, Iterator, Sequence

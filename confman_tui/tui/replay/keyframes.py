@@ -1,7 +1,5 @@
 """Gives the TUI's state at any moment of a recording, from snapshots that are made along the way."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Sequence
 from operator import attrgetter

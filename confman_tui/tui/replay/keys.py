@@ -1,7 +1,5 @@
 """The keys of a replay: playback keys, and the dashboard's keys that only change the view."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 

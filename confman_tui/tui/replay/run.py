@@ -1,7 +1,5 @@
 """``confman-tui replay ID``: replays a saved run in the TUI."""
 
-from __future__ import annotations
-
 import sys
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """The result dialogs of this session's runs, with the keys that compare a run and write its report."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import ClassVar, cast
 

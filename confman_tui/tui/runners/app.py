@@ -4,8 +4,6 @@ Both list the runner's steps and can open its result; `AppWithRunner` has what t
 explains the words and the threads. Only `RunnerThread._run_to_end` runs on the runner's thread.
 """
 
-from __future__ import annotations
-
 import threading
 from collections.abc import Callable
 from contextlib import suppress

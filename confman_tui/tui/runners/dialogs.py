@@ -1,7 +1,5 @@
 """The dialogs of a hunt or an experiment on the dashboard: what they share, and that of one finished step."""
 
-from __future__ import annotations
-
 from typing import ClassVar
 
 from textual.binding import Binding, BindingType

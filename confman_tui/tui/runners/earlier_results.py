@@ -7,8 +7,6 @@ Such earlier results are only shown. The new session's verdict, summary and pres
 its cluster may have been started anew, even at other addresses.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from confman_tui.printing.event_line import Topic

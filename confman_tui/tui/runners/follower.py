@@ -4,8 +4,6 @@ The runner calls its presenter on the runner's thread. Rows and result pages are
 that this work never competes with a step's load. The app gets immutable snapshots, as `RunnerAdvanced` messages.
 """
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections.abc import Callable
 from contextlib import suppress

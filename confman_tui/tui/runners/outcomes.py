@@ -4,8 +4,6 @@ One start of the program can have several stages, such as a dashboard's session,
 can be printed while Textual has the terminal. So each stage returns a `StageOutcome`, and all are printed at the end.
 """
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass

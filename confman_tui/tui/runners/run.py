@@ -3,8 +3,6 @@
 `confman_tui.tui.interactive` calls `make_runner_app` and then `run_to_end`, on the main thread.
 """
 
-from __future__ import annotations
-
 import sys
 import threading
 from collections.abc import Callable

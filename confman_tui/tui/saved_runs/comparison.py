@@ -1,7 +1,5 @@
 """The details of two compared runs: a verdict per metric, then latency graphs and elections on common scales."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 from functools import partial

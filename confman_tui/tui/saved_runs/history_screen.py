@@ -1,7 +1,5 @@
 """The run history screen: the table of saved runs, and the actions on them."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial

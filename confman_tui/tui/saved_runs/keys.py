@@ -1,7 +1,5 @@
 """The keys of the run history screen, for its bindings, key bar and help."""
 
-from __future__ import annotations
-
 from textual.binding import Binding
 
 from confman_tui.tui.keys.action import Action

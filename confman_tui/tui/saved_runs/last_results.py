@@ -1,7 +1,5 @@
 """Finds the last saved result of each scenario on a cluster, for the dashboard's table. This blocks on files."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 from collections.abc import Callable, Collection

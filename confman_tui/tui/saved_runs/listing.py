@@ -5,8 +5,6 @@ can be expanded to show those: a series (runs in which one setting changes step 
 that were run together).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass, replace
 from datetime import date, datetime

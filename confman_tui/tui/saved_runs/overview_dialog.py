@@ -1,7 +1,5 @@
 """A comparison on one screen: the answer, each scenario's bars, the selected row's latencies, and a few notes."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from typing import ClassVar, cast
 

@@ -1,7 +1,5 @@
 """The dialogs that label a saved run and confirm deleting runs."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from textual.app import ComposeResult

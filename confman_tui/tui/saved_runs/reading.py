@@ -10,8 +10,6 @@ A saved run is one run of one *scenario*, such as ``write-10u``. Its manifest ca
 Each side of a comparison is a run together with its repeats.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Finds the marks of the dashboard's rows, in the comparisons that ``C`` shows for them. This blocks on files."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 
 from confman_tui.commands.compared_suites import ComparedSuites

@@ -1,7 +1,5 @@
 """The dialogs that show one saved run: a scenario, a ``confman-tui watch`` session or a series."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 from datetime import datetime

@@ -1,7 +1,5 @@
 """The widget that lists saved runs."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 from dataclasses import dataclass
@@ -15,14 +13,7 @@ from textual.message import Message
 from textual.widgets import DataTable
 
 from confman_tui.tui.colours import ThemeStyles
-from confman_tui.tui.saved_runs.listing import (
-    MARKER_COLUMN_WIDTH,
-    RunColumn,
-    RunMarker,
-    RunRow,
-    SortOrder,
-    columns_for,
-)
+from confman_tui.tui.saved_runs.listing import MARKER_COLUMN_WIDTH, RunColumn, RunMarker, RunRow, SortOrder, columns_for
 
 CHUNK_ROWS = 60
 """Rows added at a time: Textual measures every cell of a new row, which takes a second for two thousand rows."""

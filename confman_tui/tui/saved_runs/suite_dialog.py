@@ -1,7 +1,5 @@
 """The dialog of a saved suite, or of the comparison of two."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import ClassVar
 

@@ -1,7 +1,5 @@
 """Comparing and reporting saved runs in the background, for the run history and for a run's details."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass
 from functools import partial

@@ -1,7 +1,5 @@
 """Dialogs for choosing from a short list: a generic dialog, and one for the tier (the size of the seeded data)."""
 
-from __future__ import annotations
-
 from typing import ClassVar
 
 from textual.app import ComposeResult

@@ -1,7 +1,5 @@
 """The yes-or-no dialog. No is the default, so Escape or Enter alone declines."""
 
-from __future__ import annotations
-
 from typing import ClassVar
 
 from textual.app import ComposeResult

@@ -10,8 +10,6 @@ The graphs that don't fit at once are divided into *pages*, which a key turns. O
 the menu, before the first run) is one more page, which takes the graphs' place.
 """
 
-from __future__ import annotations
-
 from typing import ClassVar
 
 from rich.cells import cell_len

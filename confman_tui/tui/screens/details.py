@@ -1,7 +1,5 @@
 """The details dialog of one scenario: percentiles, causes of failure, nodes and histogram."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import cast
 

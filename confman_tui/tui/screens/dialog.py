@@ -1,7 +1,5 @@
 """The base of all dialogs: a framed box in the middle that scrolls and closes with escape."""
 
-from __future__ import annotations
-
 from typing import ClassVar, Protocol, cast
 
 from rich.style import Style

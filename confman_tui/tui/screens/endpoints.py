@@ -1,7 +1,5 @@
 """The form that takes other endpoints while no cluster is connected."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from textual.app import ComposeResult

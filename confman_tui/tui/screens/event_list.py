@@ -1,7 +1,5 @@
 """The dialog with all events, newest first and in full. It opens an event, and replaces the log in small terminals."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import ClassVar, cast
 

@@ -1,7 +1,5 @@
 """The dialogs that choose a fault to inject on a follower, and a link between nodes to cut."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from itertools import combinations
 

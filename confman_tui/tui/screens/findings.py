@@ -1,7 +1,5 @@
 """The dialog of saved runs that were checked again."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 from confman_tui.clients.shown_names import NO_NAMES, NodeNames

@@ -1,7 +1,5 @@
 """The help dialog: the keys to start with, all other keys, and the graphs' symbols. It fits 120×40."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection
 from typing import ClassVar, cast
 

@@ -1,7 +1,5 @@
 """Lays out the help: sections of keys and their texts, in columns."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from itertools import zip_longest
 from typing import NamedTuple

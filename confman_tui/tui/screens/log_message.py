@@ -1,7 +1,5 @@
 """The dialog that shows one message of a node's log in full."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import ClassVar
 

@@ -1,7 +1,5 @@
 """The manual's viewer, over the dashboard or on its own (``confman-tui docs``)."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from functools import partial

@@ -1,7 +1,5 @@
 """The dialog that searches the whole manual as the user types."""
 
-from __future__ import annotations
-
 from typing import ClassVar
 
 from textual.app import ComposeResult

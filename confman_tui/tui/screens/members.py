@@ -1,7 +1,5 @@
 """The dialog with the cluster's health as the ``status`` command prints it, updated live."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import ClassVar
 

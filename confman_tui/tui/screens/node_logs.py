@@ -1,7 +1,5 @@
 """The view of the nodes' merged logs. It leaves the timeline above it visible, and follows its cursor."""
 
-from __future__ import annotations
-
 from bisect import bisect_right, insort
 from collections.abc import Callable, Sequence
 from dataclasses import replace

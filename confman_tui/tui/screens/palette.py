@@ -1,7 +1,5 @@
 """Textual's command palette, changed to close and to run its command only once."""
 
-from __future__ import annotations
-
 from textual import on
 from textual.command import CommandPalette
 from textual.message import Message

@@ -1,7 +1,5 @@
 """The question before quitting a busy session."""
 
-from __future__ import annotations
-
 from textual.content import Content
 from textual.widgets import Static
 

@@ -8,8 +8,6 @@ A page begins with its verdict and its *tiles*, which are its key metrics. It is
 evidence ("proof") for its warnings, and without its lesser notes. Enter unfolds the page, and then closes the dialog.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Sequence
 from itertools import zip_longest
 from typing import ClassVar, cast, get_args

@@ -1,7 +1,5 @@
 """The base of the result dialogs that lead to the election view."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import ClassVar, cast
 

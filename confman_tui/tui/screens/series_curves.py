@@ -1,7 +1,5 @@
 """The result dialog of a series: runs with rising users, rates, value sizes or key counts, or a capacity search."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import ClassVar
 

@@ -1,7 +1,5 @@
 """The TUI's event log: a bounded list of lines by time, with texts from `confman_tui.printing.event_text`."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections import deque
 from collections.abc import Collection

@@ -1,7 +1,5 @@
 """The few words by which the event log lists an event. They leave out its numbers and reasons, which enter opens."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from confman_tui.checks.durability.finding import durability_finding

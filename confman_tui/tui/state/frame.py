@@ -1,7 +1,5 @@
 """The inputs of one redraw of the dashboard's panes: state, history, time and the user's choices."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from confman_tui.measurement.sample import SecondSample

@@ -1,7 +1,5 @@
 """The latencies of one second, grouped into buckets for the live histogram."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Mapping
 

@@ -1,7 +1,5 @@
 """Splits the nodes' log lines into messages. A message is a line with those that continue it, such as its exception."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from functools import lru_cache
 from itertools import groupby

@@ -15,8 +15,6 @@ a new row in four cases:
   leader, leader A" is a story, while two warnings that take turns a hundred times are not.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator, Sequence
 

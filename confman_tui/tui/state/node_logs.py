@@ -1,7 +1,5 @@
 """What the dashboard knows of the logs of the user's own nodes, besides their lines."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 

@@ -1,7 +1,5 @@
 """Decides whether what an event warns of is still going on, so that amber always means that something is wrong now."""
 
-from __future__ import annotations
-
 from confman_tui.cluster.states import FactKind, NodeState
 from confman_tui.printing.event_line import Topic
 from confman_tui.session.events import Level

@@ -1,7 +1,5 @@
 """Leaves the warnings that this program's own polls cause out of the views of the nodes' logs."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from confman_tui.cluster.node_logs import NodeLogLine

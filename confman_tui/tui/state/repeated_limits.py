@@ -1,7 +1,5 @@
 """Keeps a limit of this machine, such as that it is busy, from filling the event log with each run of a suite."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from confman_tui.results.verdict import verdict_of

@@ -1,7 +1,5 @@
 """The rows of the scenario table: one per scenario, with live metrics or the last run's results."""
 
-from __future__ import annotations
-
 from collections import Counter, deque
 from dataclasses import dataclass, field, replace
 from enum import StrEnum

@@ -1,7 +1,5 @@
 """Names runs in the table and in events. The session's events have the names of its files and its catalogue."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from confman_tui.session import events

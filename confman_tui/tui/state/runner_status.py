@@ -9,8 +9,6 @@ A *step* is a trial or a sample. Each step has a new cluster and a new session. 
 another; it is no Locust runner. `confman_tui.tui.runners` fills in the classes below.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from confman_tui.clients.shown_names import NodeNames

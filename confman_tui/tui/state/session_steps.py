@@ -5,8 +5,6 @@ The *steps* of a series (runs in which one setting changes) are runs of their ow
 the rounds of a drill. That row is then None.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from confman_tui.results.model import ScenarioResult

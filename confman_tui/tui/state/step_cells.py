@@ -1,7 +1,5 @@
 """The columns and cells of a series' runs in the dashboard's table."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from confman_tui.core.sizes import format_size

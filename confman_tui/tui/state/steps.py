@@ -1,7 +1,5 @@
 """The steps of a long command, as the dashboard's table lists them: rounds, trials, samples or the runs of a series."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """The TUI's state, as a plain model without Textual, clock or threads. The `updates` module changes it."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 

@@ -9,8 +9,6 @@
 A *row* is a scenario's line in the dashboard's table. A *batch* is the scenarios that were started together.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Fits the time window of the timeline and the graphs to the current run, and afterwards to the last run."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from math import inf
 

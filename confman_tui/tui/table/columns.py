@@ -4,8 +4,6 @@ The table lists either the scenarios (`columns_for`) or the steps of a drill or 
 has a rank. While the line is too wide, the column with the highest rank is dropped; the first column never is.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass, replace
 from functools import lru_cache

@@ -1,7 +1,5 @@
 """The table's cursor, and the finished run or step that the dashboard shows because the user has selected it."""
 
-from __future__ import annotations
-
 from confman_tui.tui.charts.axis import TimeWindow
 from confman_tui.tui.state.rows import Row, RowStatus
 from confman_tui.tui.state.steps import ListedStep, Steps

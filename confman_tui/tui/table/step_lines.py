@@ -1,7 +1,5 @@
 """Lays out a long command's steps and its progress, in the table and in the line that replaces it."""
 
-from __future__ import annotations
-
 from textual.content import Content
 
 from confman_tui.tui.colours import ThemeStyles

@@ -1,7 +1,5 @@
 """Handles the terminal's colours and clipboard where Textual's own detection falls short."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 from collections.abc import MutableMapping, Sequence

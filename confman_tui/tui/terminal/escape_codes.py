@@ -1,8 +1,6 @@
 """Encodes styled text, with escape codes only where the style changes. Rich writes 40 bytes for every segment, which is
 slow over remote connections."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from functools import lru_cache
 

@@ -1,7 +1,5 @@
 """Puts the terminal back in order when the program must end without waiting for Textual."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import termios

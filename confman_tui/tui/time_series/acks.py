@@ -1,7 +1,5 @@
 """Counts acknowledged writes by epoch time, with bounded memory: old counts are merged, not dropped."""
 
-from __future__ import annotations
-
 import math
 from array import array
 

@@ -1,8 +1,6 @@
 """Keeps each node's requests per second and, as far as they are read, its memory, CPU use, disk space, snapshots and
 some log lines."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from copy import copy

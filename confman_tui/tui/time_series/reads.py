@@ -1,7 +1,5 @@
 """Results of the read check (``--check-reads``) over time. Old counts are merged, so memory is bounded."""
 
-from __future__ import annotations
-
 from collections import deque
 from dataclasses import dataclass
 

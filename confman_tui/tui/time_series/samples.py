@@ -1,7 +1,5 @@
 """Request metrics and health assessments over time, with bounded memory: old ones are merged or thinned out."""
 
-from __future__ import annotations
-
 import math
 from collections import deque
 from copy import copy

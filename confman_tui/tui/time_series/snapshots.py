@@ -1,7 +1,5 @@
 """Keeps the latest snapshots of each node, and the count and the longest of all."""
 
-from __future__ import annotations
-
 from collections import Counter, deque
 from collections.abc import Iterable
 

@@ -6,8 +6,6 @@ Acknowledged writes come from the load and from the *probe*: the writes that thi
 whether the cluster is available. A *poll* is a request for a node's status.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from copy import copy
 from dataclasses import dataclass, replace

@@ -4,8 +4,6 @@ Most functions return `Part`s: pieces of a line, each with a rank that says how 
 without a rank is essential, and one with an empty text is not shown. "Ping" is the duration of the node's status poll.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 

@@ -11,8 +11,6 @@
 A border or tooltip is set only when it changes, because Textual then repaints the card.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

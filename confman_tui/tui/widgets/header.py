@@ -1,7 +1,5 @@
 """The header's lines: program, cluster and data; what a trial or sample tries; write status, leader and activity."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from textual.content import Content

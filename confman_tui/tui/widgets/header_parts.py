@@ -4,8 +4,6 @@
 shortens or drops them. A *badge* is a part on a coloured background.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from confman_tui.clients.failure_causes import REFUSAL_CAUSES

@@ -1,7 +1,5 @@
 """The key bar: a line or two of keys, each clickable and with a tooltip."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """A pane made of lines of text that rewrites only the lines that changed."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Lays out one entry of the event log: in one line, or in full."""
 
-from __future__ import annotations
-
 from rich.cells import cell_len
 from textual.content import Content
 

@@ -1,7 +1,5 @@
 """The event log's pane, newest line first, and a one-line replacement for small terminals."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import ClassVar

@@ -1,7 +1,5 @@
 """Words a line of a node's log for one row, in the log view, the node view and the election view."""
 
-from __future__ import annotations
-
 import contextlib
 import re
 

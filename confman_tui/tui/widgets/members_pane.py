@@ -1,7 +1,5 @@
 """The table of cluster members in ``confman-tui watch``; ``confman-tui status`` prints the same table."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from textual.content import Content

@@ -1,7 +1,5 @@
 """Words one node's requests of the last second, for its card and its view."""
 
-from __future__ import annotations
-
 from confman_tui.core.text import numbers
 from confman_tui.core.text.numbers import compact_rate, compact_seconds
 from confman_tui.measurement.sample import NodeSample, SecondSample

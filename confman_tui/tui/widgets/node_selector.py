@@ -1,7 +1,5 @@
 """The keys and clicks that select a node, shared by the node cards and the table of members."""
 
-from __future__ import annotations
-
 from typing import ClassVar
 
 from textual.binding import Binding, BindingType

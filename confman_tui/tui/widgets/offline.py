@@ -1,7 +1,5 @@
 """The panel shown while there is no cluster: connection attempts, their errors, and what the user can do."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from textual.content import Content

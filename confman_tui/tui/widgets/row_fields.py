@@ -1,7 +1,5 @@
 """Formats a scenario's metrics for its row in the scenario table, and for the line that shows the current run."""
 
-from __future__ import annotations
-
 from confman_tui.core.text import numbers
 from confman_tui.core.text.numbers import clock_time
 from confman_tui.presentation.tables.result_notes import user_range_text

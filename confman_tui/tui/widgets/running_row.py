@@ -1,7 +1,5 @@
 """The pane that replaces the scenario table in a small terminal."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 from textual.content import Content

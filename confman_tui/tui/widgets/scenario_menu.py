@@ -1,7 +1,5 @@
 """The menu of scenarios, which has the place of the graphs and the table until the first run."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from math import ceil

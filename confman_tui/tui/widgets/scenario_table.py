@@ -5,8 +5,6 @@ trials. The steps come after the last scenario, so the arrow keys lead from one 
 result of its comparison with an earlier run.
 """
 
-from __future__ import annotations
-
 import sys
 from collections import Counter
 from collections.abc import Sequence

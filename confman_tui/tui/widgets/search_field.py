@@ -1,7 +1,5 @@
 """The line in which `/` takes the text to look for in a list."""
 
-from __future__ import annotations
-
 from typing import ClassVar
 
 from textual.binding import Binding, BindingType

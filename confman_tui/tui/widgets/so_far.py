@@ -7,8 +7,6 @@ client stall. The line has one subject, so that numbers of different incidents a
 - Otherwise, and between a drill's elections, it names no election, and has the longest downtime and stall so far.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from math import inf

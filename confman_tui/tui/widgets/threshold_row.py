@@ -1,7 +1,5 @@
 """The row of thresholds with their states and current values."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 from dataclasses import replace

@@ -4,8 +4,6 @@ An *incident* is an election, a write downtime or a client stall that no verdict
 *tile* is one of the main metrics in a result's `Headline`. The *row* is the run's line in the scenario table.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 from operator import is_

@@ -1,8 +1,6 @@
 """Who has claimed a tier, and whether that program still runs. A claim is alive while it is renewed. Only a program
 that shares the owner's process table can tell sooner: containers may share a host name, but have their own pids."""
 
-from __future__ import annotations
-
 import asyncio
 import getpass
 import json

@@ -1,7 +1,5 @@
 """The key registry: a JSON file of the seeded keys, for running our Locust users under the stock ``locust`` command."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The keys whose values this program knows, as operations that a read-back can check."""
 
-from __future__ import annotations
-
 import random
 from collections import deque
 from collections.abc import Iterator, Sequence

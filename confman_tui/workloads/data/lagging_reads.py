@@ -1,8 +1,6 @@
 """Gives a plug-in's leader time to show a write outside a run: in the round trip, after seeding, and in the cleanup.
 Its store may acknowledge a write before reads return it. The limits are those of a run's read-back."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator
 from contextlib import suppress

@@ -7,8 +7,6 @@ second entry, so that they never hide a removal of the claim.
 A read that misses the claim may only be stale. The tier is then claimed again under a new key, and the missed key is
 left as it is, so that the run's read-back can decide whether it was lost."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import fcntl

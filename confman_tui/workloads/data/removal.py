@@ -8,8 +8,6 @@ tier, and a tier that another program has claimed is left alone unless the user 
 Most systems can delete a whole namespace with one request. A ``key_by_key`` client needs a request for each key.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import Callable, Collection, Sequence

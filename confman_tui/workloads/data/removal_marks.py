@@ -1,8 +1,6 @@
 """The marks that ``clean --force`` leaves for the programs whose keys it removes. Without one, a program can't tell
 that from a cluster that has lost its keys. A mark is a copy of the removed claim, and its program deletes it."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Sequence
 from functools import partial

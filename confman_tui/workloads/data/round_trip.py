@@ -1,7 +1,5 @@
 """Checks a plug-in on one key before anything is seeded, so that its mistakes don't look like lost writes later."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import secrets

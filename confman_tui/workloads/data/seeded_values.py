@@ -2,8 +2,6 @@
 secrets they can't be compressed: each is base64 of the name's SHAKE-256 (FIPS 202). A key's shorter value is the
 beginning of its longer one."""
 
-from __future__ import annotations
-
 import random
 from base64 import b64encode
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """Seeds the benchmark's data, and restores the seeded state. Writes only to the benchmark's own namespaces."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import secrets

@@ -6,8 +6,6 @@ Removing our keys frees none of that space. So without the user's confirmation w
 quota, where its health begins to warn. Only what adds less than 1 % may go beyond, so that a fuller cluster can still
 be tested."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import Iterable, Sequence

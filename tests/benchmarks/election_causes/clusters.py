@@ -4,8 +4,6 @@ They run in a network namespace of their own, so their ports are fixed. Unlike t
 system's own timeouts, and each node runs in a group of its own, by which `links` tells their connections apart.
 """
 
-from __future__ import annotations
-
 import json
 import random
 import re

@@ -1,7 +1,5 @@
 """Work for one etcd member that costs its clients almost nothing: it sorts many keys, and returns the first."""
 
-from __future__ import annotations
-
 import base64
 import json
 import socket

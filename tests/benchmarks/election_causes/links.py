@@ -6,8 +6,6 @@ the target by its port. While a node is impaired, the packets of its connections
 drops them there, or hands them back later, since many kernels have no netem.
 """
 
-from __future__ import annotations
-
 import fcntl
 import itertools
 import os

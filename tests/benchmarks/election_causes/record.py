@@ -14,8 +14,6 @@ folder SYSTEM-WAY-quiet (a watch) or SYSTEM-WAY-load (write-10u), which appears 
 Recordings that FOLDER already has are kept. If a cause does not take in three attempts, the exit code is 1.
 """
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import os

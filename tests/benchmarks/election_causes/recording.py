@@ -5,8 +5,6 @@ the machine's own network, and when it ends, the kernel removes the nodes, their
 Whether the cause took is decided by our own requests and the nodes' logs, never by what the program says.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import random

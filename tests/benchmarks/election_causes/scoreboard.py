@@ -7,8 +7,6 @@ A recording counts with its first election or, without one, its first stall or w
 weight. The exit code is 1 if any diagnosis, also of a further election, lacks the true cause and is not `unknown`.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import lzma

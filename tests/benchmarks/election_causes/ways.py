@@ -1,7 +1,5 @@
 """The ways to make each cause of an election, and to undo it."""
 
-from __future__ import annotations
-
 import random
 import signal
 import time

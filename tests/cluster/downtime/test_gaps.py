@@ -1,7 +1,5 @@
 """Write downtime in chosen situations. Generated ones are in test_write_stream.py."""
 
-from __future__ import annotations
-
 import threading
 from dataclasses import dataclass
 from itertools import pairwise

@@ -1,7 +1,5 @@
 """The drill on the dashboard."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 

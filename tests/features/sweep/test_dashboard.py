@@ -1,7 +1,5 @@
 """The sweep on the dashboard."""
 
-from __future__ import annotations
-
 import pytest
 from textual.widgets import Input
 

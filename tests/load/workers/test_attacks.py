@@ -1,7 +1,5 @@
 """Strangers at the master's port, and workers that were invited and send what none sends: real sockets, real runs."""
 
-from __future__ import annotations
-
 import socket
 import threading
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Reads that are checked beside a run: shown at once, judged at its end, and what that means for the exit code."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """What of a schedule is refused before anything is started."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 

@@ -1,7 +1,5 @@
 """Tables of results that editors and spreadsheet programs have saved again."""
 
-from __future__ import annotations
-
 import csv
 import io
 import re

@@ -1,7 +1,5 @@
 """A cluster in a drill's hands without any real time: real view, stream and meter, and a clock that sleeping moves."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 from types import SimpleNamespace

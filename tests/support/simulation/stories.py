@@ -1,7 +1,5 @@
 """The timed events of simulated sessions, for tests that play them on a screen."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 

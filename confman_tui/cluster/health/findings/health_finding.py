@@ -1,7 +1,5 @@
 """`HealthFinding`, the base of the statements that health rules make."""
 
-from __future__ import annotations
-
 from enum import StrEnum
 from typing import ClassVar, Self
 

@@ -1,7 +1,5 @@
 """Findings on the whole cluster: outages, alarms, and members that contradict each other."""
 
-from __future__ import annotations
-
 import msgspec
 
 from confman_tui.clients.shown_names import NodeNames

@@ -1,7 +1,5 @@
 """Findings on one member, or on a link between two."""
 
-from __future__ import annotations
-
 from confman_tui.clients.shown_names import NodeNames
 from confman_tui.cluster.health.findings.health_finding import HealthFinding, Problem, Severity
 from confman_tui.core.sizes import format_size

@@ -1,7 +1,5 @@
 """Findings on how the cluster is set up: its voters, versions and certificates."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 
 from confman_tui.clients.shown_names import NodeNames

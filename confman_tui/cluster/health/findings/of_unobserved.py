@@ -1,7 +1,5 @@
 """Findings on what could not be observed or checked."""
 
-from __future__ import annotations
-
 from confman_tui.clients.shown_names import NodeNames
 from confman_tui.cluster.health.findings.health_finding import HealthFinding, Problem, Severity
 

@@ -1,7 +1,5 @@
 """The result dialogs of an experiment: its answer, one metric's samples and intervals, and the tables."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 from functools import partial

@@ -4,8 +4,6 @@ A *sample* measures one side, A or B, on a new cluster. A *pair* is one sample o
 as when the machine sleeps, its pair is taken again. The dropped samples stay in the table, marked "does not count".
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from confman_tui.core.clock import now

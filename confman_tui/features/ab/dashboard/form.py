@@ -1,7 +1,5 @@
 """The form of an experiment."""
 
-from __future__ import annotations
-
 from textual.app import ComposeResult
 from textual.widgets import Static
 

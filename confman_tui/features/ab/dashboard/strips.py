@@ -12,8 +12,6 @@ An experiment compares two builds or settings, its *sides* A and B. A *sample* i
     4             │ ├──●───┤
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 

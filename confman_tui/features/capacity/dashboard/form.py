@@ -1,7 +1,5 @@
 """The form of a capacity search."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """What the dashboard shows of a capacity search that has no verdict: its graph, and the sentences of its dialog."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from confman_tui.core.text.numbers import milliseconds

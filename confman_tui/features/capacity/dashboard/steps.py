@@ -1,7 +1,5 @@
 """The trials of a capacity search in the dashboard's table."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from confman_tui.features.capacity.page.tables import trial_outcome_text

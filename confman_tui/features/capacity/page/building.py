@@ -1,7 +1,5 @@
 """Builds the page of a capacity search."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from math import ceil

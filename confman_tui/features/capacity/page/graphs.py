@@ -3,8 +3,6 @@
 The search runs *trials* at fixed rates to find the highest rate at which a latency, such as p99, stays within a limit.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 from itertools import chain

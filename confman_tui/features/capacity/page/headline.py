@@ -1,7 +1,5 @@
 """The headline of a capacity search, and its tile."""
 
-from __future__ import annotations
-
 from confman_tui.core.text.numbers import counted
 from confman_tui.features.capacity.result import CapacitySearch
 from confman_tui.features.capacity.trials import Capacity, TrialOutcome

@@ -1,7 +1,5 @@
 """The table of a search's trials."""
 
-from __future__ import annotations
-
 from confman_tui.core.text.numbers import milliseconds, rate
 from confman_tui.features.capacity.trials import Capacity, Trial, TrialOutcome
 from confman_tui.presentation.tables.table import Table

@@ -1,7 +1,5 @@
 """The result dialogs of a drill, and that of one of its rounds."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from threading import Event as Stop
 from typing import ClassVar

@@ -1,7 +1,5 @@
 """The form of a drill, and the question before its first fault."""
 
-from __future__ import annotations
-
 from functools import partial
 
 from textual.app import ComposeResult

@@ -1,7 +1,5 @@
 """The rounds of a drill in the dashboard's table."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from confman_tui.clients.shown_names import NodeNames

@@ -1,7 +1,5 @@
 """The few words by which the dashboard's event log lists a drill's events."""
 
-from __future__ import annotations
-
 from confman_tui.features.drill.events import DrillRoundEnded
 from confman_tui.features.drill.model import DrillRound
 from confman_tui.features.drill.result import DrillResult

@@ -1,7 +1,5 @@
 """What the verdict line says of a drill."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from functools import partial
 

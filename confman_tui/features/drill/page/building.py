@@ -1,7 +1,5 @@
 """Builds the page of a drill, and its test cases for a CI server."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import override
 

@@ -1,7 +1,5 @@
 """The headline of a drill, and its tiles."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from statistics import median

@@ -1,7 +1,5 @@
 """The sections of a drill's rounds."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

@@ -11,8 +11,6 @@ A `DrillRound` is one fault, any election that follows, and the node's recovery.
 An election that is ``stalled`` elected nobody: the old leader was lost for a while, and then carried on.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from itertools import zip_longest

@@ -1,7 +1,5 @@
 """The result dialogs of a hunt."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from confman_tui.features.hunt.model import Hunt

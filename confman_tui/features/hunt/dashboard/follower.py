@@ -4,8 +4,6 @@ A hunt first *searches*: it tries each named pattern of faults, and then perhaps
 hunt *shrinks* that trial's setup, to find a smaller one that still fails. A shrinking trial has an empty ``pattern``.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from math import ceil
 from statistics import fmean

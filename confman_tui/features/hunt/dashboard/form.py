@@ -1,7 +1,5 @@
 """The form of a hunt."""
 
-from __future__ import annotations
-
 from textual.app import ComposeResult
 from textual.widgets import Static
 

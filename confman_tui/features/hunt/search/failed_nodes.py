@@ -1,7 +1,5 @@
 """Says what a trial's crashed nodes show: a bug of the store, or a problem of this machine."""
 
-from __future__ import annotations
-
 from confman_tui.checks.crashes import CHECK as CRASHES_CHECK
 from confman_tui.checks.crashes import crashes_finding
 from confman_tui.checks.data_location import DISK_SPACE_CHECK

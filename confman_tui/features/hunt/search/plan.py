@@ -9,8 +9,6 @@ A *pattern* is a named schedule of faults. Of the patterns for a cluster of this
 Every trial is an ordinary headless run, with a workload file and ``--faults`` of its own.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from itertools import chain

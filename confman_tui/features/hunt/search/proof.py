@@ -1,7 +1,5 @@
 """Gives each of a trial's violations its own proof: the example of its kind, or else what the nodes have logged."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Runs a hunt's trials one after another: the search, and then the shrinking. It saves the hunt after each."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from statistics import median
 

@@ -1,7 +1,5 @@
 """Keeps a hunt in the run history: one folder, which is the parent of its trials' runs."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from confman_tui.features.hunt.files import FILE_NAME, hunt_document

@@ -6,8 +6,6 @@ numbered from 1, and may name each other: in
 taken effect.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from random import Random

@@ -18,8 +18,6 @@ Example: [isolate, kill, pause] with get and put loses writes. So does [isolate,
 fails two more times: that is the result, "3 of 3 runs". One pass does not guarantee the smallest possible setup.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator
 from typing import NamedTuple
 

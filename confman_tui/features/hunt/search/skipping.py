@@ -1,7 +1,5 @@
 """What ``--skip`` leaves out of a hunt. Shrinking only removes faults and operations, so it brings none of it back."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 
 from confman_tui.core.errors import UsageError

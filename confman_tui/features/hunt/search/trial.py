@@ -9,8 +9,6 @@ A trial ends in one of three ways:
 ``fresh`` is the `FreshRun` that started the cluster and saw its nodes' crashes. ``run`` is the result of its load.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from itertools import groupby

@@ -4,8 +4,6 @@ The user's arguments keep their places and spelling, but the flags that this pro
 parses the words as the user gave them. Otherwise our flags would hide the user's variables and configuration files,
 whose values we warn about and, in the case of a host's base path, still use."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Sequence
 from math import ceil

@@ -1,7 +1,5 @@
 """The entry point of a locustfile's worker; its argument is the file descriptor of its socket to the main process."""
 
-from __future__ import annotations
-
 import json
 import os
 import sys

@@ -1,7 +1,5 @@
 """Starts our own greenlets in a locustfile's worker."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

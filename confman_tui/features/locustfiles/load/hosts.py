@@ -4,8 +4,6 @@ Each user class of a locustfile has a ``host``. We normally point it at a node: 
 ``http://127.0.0.1:6100/v3``. But a file may also have classes for another service, and those keep their host.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterable, Mapping
 from typing import NamedTuple

@@ -1,8 +1,6 @@
 """Carries Locust's own messages between a locustfile's master and its workers over socket pairs, so that no port is
 opened. The classes have the methods that Locust's runners call on their ZeroMQ sockets."""
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Iterator, Sequence
 from itertools import takewhile

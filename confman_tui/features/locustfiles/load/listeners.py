@@ -1,7 +1,5 @@
 """Changes when a locustfile's listeners run, and notices what the file does that Locust would not tell."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Prepares a worker for importing a locustfile, and describes the imported file or the reason why the import failed."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 import os

@@ -9,8 +9,6 @@ A request's node is a base URL of the cluster, or `UNKNOWN_NODE` if its URL lead
 URL, as with a client for another protocol.
 """
 
-from __future__ import annotations
-
 import contextlib
 import re
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Applies this program's settings to the options that Locust has parsed. Other options stay as the user set them."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Mapping, Sequence
 from functools import partial

@@ -6,8 +6,6 @@ instance. When the `Targets` change, each user's ``host`` and the base URLs of i
 whose host is another service is left alone; `hosts.py` decides which those are.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from itertools import count
 from typing import Any, NamedTuple

@@ -1,7 +1,5 @@
 """Starts and ends a locustfile's worker, and checks a file by importing it in one."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import os

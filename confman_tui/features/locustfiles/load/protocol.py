@@ -1,7 +1,5 @@
 """The messages between the main process and a locustfile's worker: length-prefixed MessagePack on a socket pair."""
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Generator
 from typing import Any

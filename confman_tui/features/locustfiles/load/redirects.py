@@ -4,8 +4,6 @@ Both clients give a response a ``history``, but not in every case: neither does 
 and ``FastHttpSession`` does not with an error status. Those requests count too, as they do in the built-in scenarios.
 """
 
-from __future__ import annotations
-
 from traceback import walk_tb
 from typing import Any
 

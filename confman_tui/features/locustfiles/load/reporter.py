@@ -1,7 +1,5 @@
 """Reports a locustfile's run from its worker to the main process, second by second."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from math import ceil
 from typing import Any

@@ -1,7 +1,5 @@
 """Changes the number of a locustfile's users during its run, without cutting off a request."""
 
-from __future__ import annotations
-
 from math import inf
 from typing import Any
 

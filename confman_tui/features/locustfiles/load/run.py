@@ -1,7 +1,5 @@
 """One run of a locustfile, on the engine's thread: directs the workers and merges their per-second counts."""
 
-from __future__ import annotations
-
 import contextlib
 import re
 from collections.abc import Callable, Sequence

@@ -1,7 +1,5 @@
 """Counts the exceptions of a locustfile's code, in a worker, with a limit on distinct tracebacks."""
 
-from __future__ import annotations
-
 import logging
 import os
 import sys

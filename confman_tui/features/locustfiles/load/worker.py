@@ -1,8 +1,6 @@
 """Runs a locustfile with Locust's own ``main``, as ``locust --headless`` does, and takes part through its events.
 With several workers, one more such process is their master."""
 
-from __future__ import annotations
-
 # isort: off
 import locust  # patches the standard library, so it comes before everything that uses sockets
 

@@ -1,8 +1,6 @@
 """Checks that no lease ends within the TTL of an acknowledged renewal. The TTL counts from when the renewal was sent,
 and a lease counts as gone only once a response says so. Delays can therefore hide a violation, but never invent one."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 from enum import StrEnum

@@ -1,7 +1,5 @@
 """What the checks of watches and leases state."""
 
-from __future__ import annotations
-
 from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.errors import Reason
 from confman_tui.findings.advice import Advice, AdviceContext, look_at

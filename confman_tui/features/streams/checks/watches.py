@@ -7,8 +7,6 @@ missing only if its change is *known*: the write was acknowledged, or some watch
 must therefore reach all watchers or none. `confman_tui.history.stream_records` says how all this is logged.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
 from collections import Counter, defaultdict
 from collections.abc import Sequence

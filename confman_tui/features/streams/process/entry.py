@@ -6,8 +6,6 @@ members change, and `Finish` after the load. This process opens the watches and 
 Every `REPORT_EVERY_S` it writes a `StreamReport` with its new operations, and about once a second with a sample.
 """
 
-from __future__ import annotations
-
 import asyncio
 import os
 import time

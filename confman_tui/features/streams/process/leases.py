@@ -1,7 +1,5 @@
 """A workload that holds leases (etcd leases, Consul sessions), renews them through faults, and replaces lost leases."""
 
-from __future__ import annotations
-
 import asyncio
 import secrets
 from itertools import count

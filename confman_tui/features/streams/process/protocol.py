@@ -1,7 +1,5 @@
 """The messages between the program and its "stream process", which runs the key watchers and lease holders."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 import msgspec

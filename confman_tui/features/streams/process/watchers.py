@@ -1,7 +1,5 @@
 """Writes increasing numbers to one key, and watches that key on every member."""
 
-from __future__ import annotations
-
 import asyncio
 from array import array
 from collections.abc import AsyncGenerator

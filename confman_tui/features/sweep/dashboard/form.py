@@ -1,7 +1,5 @@
 """The form of a sweep, and what the dashboard says if its sizes are refused."""
 
-from __future__ import annotations
-
 from textual.app import ComposeResult
 from textual.widgets import Static
 

@@ -1,8 +1,6 @@
 """Decides which workers may join the master, and which of their messages are accepted. A worker that sends an invalid
 message is dropped and reported once, and the run goes on with the others."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from locust.runners import STATE_RUNNING, STATE_SPAWNING

@@ -1,7 +1,5 @@
 """Starts and ends the local worker processes, each with its own log file."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import re

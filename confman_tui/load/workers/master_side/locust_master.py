@@ -1,7 +1,5 @@
 """Runs Locust's `MasterRunner` on this program's encrypted socket, with a filter for incoming messages."""
 
-from __future__ import annotations
-
 import logging
 import socket
 from collections.abc import Callable, Iterable

@@ -1,7 +1,5 @@
 """The master, which starts and monitors the workers and reuses them for run after run. Runs on the engine's thread."""
 
-from __future__ import annotations
-
 import contextlib
 import hmac
 import logging

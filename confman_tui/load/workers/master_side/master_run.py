@@ -1,8 +1,6 @@
 """One run that is spread over workers; the engine's thread uses it like a `confman_tui.load.run.Run`. The workers' raw
 counts are merged before anything is computed, so samples and outcome mean the same as with one process."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable
 from dataclasses import replace

@@ -2,8 +2,6 @@
 expected worker has reported it, or `LATE_WORKER_WAIT_S` after its end. Later reports count for the next interval, so
 nothing is dropped and the samples add up to the total."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from math import inf
 

@@ -1,7 +1,5 @@
 """The master's record of each worker, and the interfaces between the master, its message filter and a run."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Any, Protocol
 

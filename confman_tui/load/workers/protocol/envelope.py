@@ -2,8 +2,6 @@
 message is MessagePack: its kind, its data, and the sender's name. Any kind or data that this module does not define
 raises `InvalidMessage`. This program's own `messages` travel inside, and are checked too."""
 
-from __future__ import annotations
-
 import re
 from typing import Annotated, Any, Literal, NotRequired, TypedDict
 

@@ -11,8 +11,6 @@ program's threads are.
 With one ROUTER per connection, a message's sender is certain, and closing a connection frees all its buffers.
 """
 
-from __future__ import annotations
-
 import contextlib
 import itertools
 import logging

@@ -1,7 +1,5 @@
 """Opens the Locust master's TCP port, and the private Unix sockets that forward its connections to libzmq."""
 
-from __future__ import annotations
-
 import contextlib
 import errno
 import shutil

@@ -10,8 +10,6 @@ bounds raises ValueError, TypeError or, for endless nesting, RecursionError. The
 whether a report can be true.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 from enum import StrEnum

@@ -7,8 +7,6 @@ Workers with the token are trusted to report honest metrics. But a report about 
 about another worker's writes would spoil the other workers' metrics, the verification and the files.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Collection

@@ -18,8 +18,6 @@ hold libzmq with CURVE. For a message of 100 bytes the cost is lost in the noise
 encryption; one of 50 KB takes 55 µs more. A worker sends some sixty messages a second, most of them small.
 """
 
-from __future__ import annotations
-
 import contextlib
 import errno
 import hmac

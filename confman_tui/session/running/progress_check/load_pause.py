@@ -1,7 +1,5 @@
 """Pauses a run's load, so that a node can catch up."""
 
-from __future__ import annotations
-
 from confman_tui.session.running.load_source import load_source_of
 from confman_tui.session.saving.scenario_run import ScenarioRun
 from confman_tui.session.session import Session

@@ -1,7 +1,5 @@
 """Feeds the progress check during a run and after its load, and ends the load once the check has a result."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import AsyncIterator

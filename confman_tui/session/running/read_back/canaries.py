@@ -1,7 +1,5 @@
 """Writes canaries beside a run whose own writes would not show every loss when they are read back."""
 
-from __future__ import annotations
-
 import asyncio
 
 from confman_tui.checks.recorder import HistoryRecorder

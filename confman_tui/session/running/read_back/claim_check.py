@@ -1,7 +1,5 @@
 """Finds out whether a run's claim on its tier lasted, which decides whether missing keys are the cluster's fault."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from contextlib import suppress
 

@@ -12,8 +12,6 @@ The results go into the run's log as operations, in the counters' namespace:
   return all counters.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Collection, Mapping
 from statistics import mode

@@ -1,7 +1,5 @@
 """`RunReadBack`: what the checks of one run's keys, counters and claim share, so that each node is waited for once."""
 
-from __future__ import annotations
-
 from confman_tui.checks.durability.node_reader import NodeReader
 from confman_tui.checks.durability.patience import Patience
 from confman_tui.checks.durability.replicas import ReplicaReader

@@ -1,7 +1,5 @@
 """Tells a run's `Patience` how far each node has caught up, from the polls, our own faults and the applied indexes."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Collection, Mapping
 from contextlib import suppress

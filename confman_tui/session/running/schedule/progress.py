@@ -1,7 +1,5 @@
 """How far a fault schedule has come: the steps that are done, and the faults that it has yet to undo."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from math import inf
 

@@ -9,8 +9,6 @@ A fault *removes* a node if the node no longer counts towards the quorum, as aft
 ``--no-quorum-guard``, which only demo and launched clusters allow, lets every step remove the quorum.
 """
 
-from __future__ import annotations
-
 from math import inf
 
 from confman_tui.cluster.states import NodeState

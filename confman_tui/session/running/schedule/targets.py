@@ -5,8 +5,6 @@ during a run, so the scheduler resolves the target when the step is due. A parti
 the other end of the link that is cut.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from itertools import product
 from types import MappingProxyType

@@ -24,8 +24,6 @@ Example: ``kill leader @1s until election + 2s``. A new leader is seen at 4 s, s
 inconclusive. With ``until election or 2s``, the follower is resumed at 3 s, and nothing is missed.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from math import ceil
 

@@ -1,8 +1,6 @@
 """Gives the elections and outages of earlier versions what their run's files allow: events and parts up to 0.7.0, and
 a diagnosis up to 0.8.0. No file is changed."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import replace

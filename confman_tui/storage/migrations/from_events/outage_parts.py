@@ -1,7 +1,5 @@
 """Divides the outages of runs that were saved without their parts, from the recorded events."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from confman_tui.cluster.downtime.part_lists import fitted

@@ -1,7 +1,5 @@
 """Completes a run's result from its timeline."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 

@@ -14,8 +14,6 @@ Lines are made of Braille dots, of which a cell has 2 columns and 4 rows. A bar 
 Several bars can share a column. All of them start at the graph's bottom, and the lower ones are in front.
 """
 
-from __future__ import annotations
-
 import math
 import re
 from collections import defaultdict

@@ -1,8 +1,6 @@
 """The low-priority process that draws graphs, since drawing in the TUI's process would delay the load. It reads specs
 from stdin, writes rows to stdout, and ends when stdin closes, so it never outlives the program."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 

@@ -1,7 +1,5 @@
 """The TUI's client of the renderer process: requests graphs without blocking, on a running asyncio loop."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Callable

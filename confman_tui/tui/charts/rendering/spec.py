@@ -1,7 +1,5 @@
 """The description of a graph, and the messages between the TUI and the renderer process."""
 
-from __future__ import annotations
-
 from typing import Literal
 
 import msgspec

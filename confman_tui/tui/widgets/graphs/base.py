@@ -8,8 +8,6 @@ A cell has a glyph and a *role*, such as ``p99`` or ``warn bold``, which the the
 the roles as numbers, and ``_styles`` has the style for each number, so a new theme needs no new picture.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Sequence
 from functools import partial

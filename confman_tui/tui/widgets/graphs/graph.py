@@ -1,7 +1,5 @@
 """The widgets for graphs of results."""
 
-from __future__ import annotations
-
 from typing import ClassVar
 
 from confman_tui.presentation.graphs import graph as model

@@ -8,8 +8,6 @@ nodes take to respond to health checks. The graphs of `MetricSource.HEALTH` show
 themselves, and are offered only in read-only monitoring.
 """
 
-from __future__ import annotations
-
 from confman_tui.clients.metrics.node_metrics import NODE_METRICS, MetricSource
 from confman_tui.cluster.metrics.readings import NodeReadings
 from confman_tui.tui.charts.graphs import LatencyPlot, ThroughputPlot, TimePlot, stream_plots

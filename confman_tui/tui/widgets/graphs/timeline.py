@@ -6,8 +6,6 @@ The cursor has two sources. The mouse pointer marks a column, which stays in pla
 time, which scrolls with the graphs. While the pointer is over the graphs, it wins.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import ClassVar, NamedTuple
 
