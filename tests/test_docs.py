@@ -128,7 +128,9 @@ def test_every_flag_named_exists(page):
 @pytest.mark.parametrize("line", shell_lines())
 def test_a_line_that_may_be_copied_is_one(line, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-    for name, text in re.findall(r"as `(\w+\.toml)`.*?```toml\n(.*?)```", MANUAL["howto"], flags=re.DOTALL):
+    for name, text in re.findall(
+        r"as `(\w+\.toml)`.*?```toml\n(.*?)```", MANUAL["howto"] + MANUAL["systems"], flags=re.DOTALL
+    ):
         Path(name).write_text(text, encoding="utf-8")
     Path("shop.py").touch()
     write_manual_files(tmp_path)

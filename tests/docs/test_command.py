@@ -42,6 +42,11 @@ def test_an_unknown_topic_gets_the_topics(small_manual, capsys, words):
         (["install"], "# Installing and upgrading"),
         (["upgrade"], "## Upgrade"),
         (["k6"], "### Coming from Locust or k6"),
+        (["kubernetes"], "### Kubernetes"),
+        (["defrag"], "## Defragment etcd after a run"),
+        (["grafana"], "## Grafana"),
+        (["pandas"], "## Read a timeline with pandas"),
+        (["snapshot"], 'snapshots: see "Snapshots".'),
         (["Why did writes stop for a second?"], "## Why did writes stop for a second?"),
     ],
 )
