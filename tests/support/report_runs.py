@@ -19,7 +19,8 @@ from confman_tui.measurement.sample import SecondSample
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.timeline.incident_text import fault_text
 from confman_tui.settings.faults.kinds import FaultKind
-from confman_tui.storage.files.timeline_csv import TimelineWriter, election_mark
+from confman_tui.storage.files.timeline_csv import TimelineWriter
+from confman_tui.storage.files.timeline_incidents import election_mark
 from confman_tui.storage.runs.run_store import StoredRun
 from tests.support import compared_runs
 from tests.support.result_samples import NODES, START, outcome, result

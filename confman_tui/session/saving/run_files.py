@@ -1,6 +1,7 @@
 """The files written during a run: timeline, latency logs and Locust's CSV files. They go to the run's folder (or a
 hidden scratch folder), stay readable if the run is killed, and are published in the output folder when complete."""
 
+import asyncio
 import contextlib
 import shutil
 from collections.abc import Callable, Sequence
@@ -9,15 +10,18 @@ from pathlib import Path
 
 from confman_tui.core.errors import ResultsError
 from confman_tui.core.paths import ensure_output_folder
+from confman_tui.elections.election import Election
 from confman_tui.measurement.outcome import RunOutcome
 from confman_tui.measurement.plan import RunPlan
 from confman_tui.measurement.sample import SecondSample
+from confman_tui.results.disruptions import Outage
 from confman_tui.settings import Settings
 from confman_tui.settings.workload import READ_KINDS, WRITE_KINDS
-from confman_tui.storage.files.output_folder import path_of, publish, scratch_folder
+from confman_tui.storage.files.output_folder import path_of, publish, reporting_errors, scratch_folder
 from confman_tui.storage.files.published import publishing
 from confman_tui.storage.files.summary import result_paths
 from confman_tui.storage.files.timeline_csv import TimelineWriter
+from confman_tui.storage.files.timeline_incidents import add_incidents
 from confman_tui.storage.runs.latency_log import READ_LOG, WRITE_LOG, LatencyLog
 from confman_tui.storage.runs.run_folder import RunFolder
 
@@ -92,6 +96,17 @@ class RunFiles:
         except ResultsError as error:
             self._report_write_error(str(error))
             return replace(outcome, files=())
+
+    async def add_incidents(
+        self, outages: Sequence[Outage], elections: Sequence[Election], load_ended: float, notify: Callable[[str], None]
+    ) -> None:
+        """Add the write downtime and the elections to the closed timeline, and publish it again."""
+        if self._timeline_file is None or not (outages or elections or self.timeline.shows_downtime):
+            return
+        with reporting_errors(self._report_write_error):
+            await asyncio.to_thread(add_incidents, self._timeline_file, outages, tuple(elections), load_ended)
+            with publishing(self._output_dir, [self._published_timeline], notify):
+                publish({self._timeline_file: self._published_timeline})
 
     def remove_scratch(self) -> None:
         shutil.rmtree(self._scratch, ignore_errors=True)

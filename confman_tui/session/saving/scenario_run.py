@@ -42,7 +42,6 @@ from confman_tui.results.warmth import Warmth
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.events import (
     ElectionAdvanced,
-    ElectionMeasured,
     Event,
     FaultCaused,
     Level,
@@ -53,7 +52,6 @@ from confman_tui.session.events import (
     SampleRecorded,
     Sink,
     UsersChanged,
-    WritesAcknowledged,
 )
 from confman_tui.session.monitors.threshold_monitor import ThresholdMonitor
 from confman_tui.session.run_part import RunPart
@@ -73,7 +71,6 @@ from confman_tui.session.saving.timeline_row import NextTimelineRow
 from confman_tui.session.saving.write_errors import WriteErrors
 from confman_tui.settings import Settings
 from confman_tui.settings.faults.schedule import Schedule
-from confman_tui.storage.files.timeline_csv import election_mark
 from confman_tui.storage.runs.run_folder import RunFolder
 from confman_tui.storage.runs.writer import ResultWriter
 from confman_tui.workloads.data.space import UNCONFIRMED_SHARE, QuotaSpace
@@ -224,24 +221,19 @@ class ScenarioRun:
         self._emit(NoticeGiven(level, text, self.clock()))
 
     def record_event(self, event: Event) -> None:
-        elections_before = len(self.timeline.elections)
         self.timeline.add_event(event)
         match event:
             case FaultCaused(fault):
                 self.record_load_start()
-                self._next_row.notes.append(fault_text(fault))
-            case ElectionMeasured(election) if len(self.timeline.elections) > elections_before:
-                self._next_row.notes.append(election_mark(election))
+                self._next_row.add_mark(fault.at, fault_text(fault))
             case ElectionAdvanced(election):
                 self._open_election_origin = election.origin
-            case RateChanged(rate=rate):
-                self._next_row.notes.append(rate_change_text(rate))
-            case UsersChanged(users=users):
-                self._next_row.notes.append(user_change_text(users))
+            case RateChanged(at=at, rate=rate):
+                self._next_row.add_mark(at, rate_change_text(rate))
+            case UsersChanged(at=at, users=users):
+                self._next_row.add_mark(at, user_change_text(users))
             case NodesSampled():
                 self.nodes.record(event)
-            case WritesAcknowledged(open_window=window) if window is not None:
-                self._next_row.has_downtime = True
 
     def record_load_start(self) -> None:
         """Store the time at which the first users started, once the engine knows it."""
@@ -249,13 +241,18 @@ class ScenarioRun:
             self.faults.began = self._engine.run_began
 
     async def record_downtime(self, stop: asyncio.Event) -> None:
-        """Compute `outages` after the load, once the writes that hang in them have ended or ``stop`` is set."""
+        """Compute `outages` after the load, once the writes that hang in them have ended or ``stop`` is set, and
+        complete the timeline's file."""
         assert self.outcome is not None
         began = self.outcome.first_request_at(self.plan.warmup_s)
         self.standstills.conclude()
         windows = await self._monitor.final_downtime(began, stop)
         windows_under_load = [window for window in windows if window.began_under_load(self.outcome.stopped_at)]
         self.outages = self.timeline.outages_of(windows_under_load, began, self.outcome.ended, self.outcome.ended)
+        if self._files is not None:
+            await self._files.add_incidents(
+                self.outages, self.timeline.elections, self.outcome.ended, self.writer.notify
+            )
 
     def unobserved_between(self, start: float, end: float) -> list[Unobserved]:
         """Return the times in which the cluster was not observed. A time in which our own faults had taken every node
@@ -277,7 +274,7 @@ class ScenarioRun:
 
         reached_limit = self.generator.add_second(sample, cpu_sample)
         if reached_limit is not None:
-            self._next_row.notes.append(f"{Reason.GENERATOR_BOUND}: {reached_limit.reason}")
+            self._next_row.add_mark(sample.start, f"{Reason.GENERATOR_BOUND}: {reached_limit.reason}")
         if self._files is not None:
             self._files.write_latencies(sample)
         is_running = self.outcome is None
@@ -345,10 +342,11 @@ class ScenarioRun:
             self._notify(Level.WARNING, text)
 
     def _write_timeline_row(self, sample: SecondSample, view: ClusterView, cpu_sample: GeneratorSample | None) -> None:
-        marks, had_downtime = self._next_row.take_marks(sample, self.timeline.windows)
+        marks = self._next_row.take_marks(sample)
         if self._files is not None:
+            is_down = self._monitor.ongoing_downtime is not None  # until `record_downtime` knows better
             scrapes = self._next_row.take_scrapes()
-            self._files.timeline.append_row(sample, view, marks, had_downtime, cpu_sample, scrapes, self.nodes.latest)
+            self._files.timeline.append_row(sample, view, marks, is_down, cpu_sample, scrapes, self.nodes.latest)
             self._files.report_write_errors()
 
     @contextmanager

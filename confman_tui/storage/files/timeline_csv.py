@@ -15,12 +15,10 @@ from confman_tui.clients.failure_causes import NOT_THE_CLUSTERS_CAUSES, Cause
 from confman_tui.clients.metrics.activity import Durations, NodeActivity
 from confman_tui.clients.metrics.node_metrics import NODE_METRICS, MetricSource
 from confman_tui.clients.node_names import node_display_name
-from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.cluster.metrics.readings import NodeReadings
 from confman_tui.cluster.node_usage import NodeUsage
 from confman_tui.cluster.states import ClusterView, NodeState
 from confman_tui.core.machine.atomic_file import atomic_write
-from confman_tui.elections.election import Election
 from confman_tui.measurement.generator_use import gauges_of
 from confman_tui.measurement.sample import SecondSample
 from confman_tui.measurement.saturation import GeneratorSample
@@ -126,6 +124,7 @@ class TimelineWriter:
     def __init__(self, path: Path, nodes: Sequence[str]) -> None:
         self.path = path
         self.write_error = ""
+        self.shows_downtime = False
         self._partial_path = path.with_name(path.name + ".part")
         self._nodes = tuple(nodes)
         self._columns = _columns(nodes)
@@ -149,6 +148,7 @@ class TimelineWriter:
     ) -> None:
         """Append one second's row, with any server ``metrics`` that were just scraped, by node."""
         self._first_row_start = self._first_row_start or sample.start
+        self.shows_downtime |= has_write_downtime
         cells: dict[str, object] = {
             "time": iso(sample.start, utc_offset_at=self._first_row_start),
             "users": sample.users,
@@ -277,19 +277,3 @@ def _format_gauge(name: str, value: float | None) -> str | None:
     if value is None:
         return None
     return f"{value:.2f}" if name.endswith("_ms") else f"{value:.3f}"
-
-
-def downtime_mark(window: WriteWindow) -> str:
-    """Return the text for the ``marks`` column, such as ``1.20 s without writes (± 0.05 s)``."""
-    length = window.seconds
-    text = "still without writes" if length is None else f"{length:.2f} s without writes"
-    precision = f"± {window.uncertainty_s:.2f} s"
-    if window.from_poll:
-        precision += ", from the last good poll"
-    return f"{text} ({precision})"
-
-
-def election_mark(election: Election) -> str:
-    again = " again" if election.leader_stayed else ""
-    term = "" if election.term_after is None else f", term {election.term_after}"
-    return f"leader {node_display_name(election.new_leader)}{again}{term}"

@@ -11,10 +11,12 @@ import pytest
 
 from confman_tui.clients.failure_causes import Cause
 from confman_tui.clients.metrics.activity import Durations
-from confman_tui.cluster.downtime.write_window import WriteWindow
+from confman_tui.core.errors import ResultsError
+from confman_tui.results.disruptions import Outage
 from confman_tui.results.formatting import from_iso
 from confman_tui.results.timeline.incident_text import fault_text, rate_change_text
-from confman_tui.storage.files.timeline_csv import TimelineWriter, downtime_mark, election_mark
+from confman_tui.storage.files.timeline_csv import TimelineWriter
+from confman_tui.storage.files.timeline_incidents import add_incidents, election_mark
 from tests.support import result_samples
 
 _OPEN_LOOP = (
@@ -92,11 +94,31 @@ def test_a_row_has_what_nodes_reported_since_the_one_before(tmp_path):
     assert cells(6300) == [""] * 6
 
 
-def test_marks_of_windows():
-    assert downtime_mark(WriteWindow(10.0, 11.62, 0.1)) == "1.62 s without writes (± 0.10 s)"
-    polled = WriteWindow(10.0, 12.0, 0.1, likely_s=1.9, from_poll=True)
-    assert downtime_mark(polled) == "1.90 s without writes (± 0.10 s, from the last good poll)"
-    assert downtime_mark(WriteWindow(10.0, None, 0.1)) == "still without writes (± 0.10 s)"
+def test_the_final_downtime_replaces_what_was_known_during_the_run(tmp_path):
+    writer = TimelineWriter(tmp_path / "a.csv", result_samples.NODES)
+    for second in range(7):
+        marks = ["rate 5/s"] if second == 2 else []
+        writer.append_row(result_samples.sample(second), marks=marks, has_write_downtime=second in (2, 3))
+    path = writer.close()
+    before = _rows(path)
+    start = result_samples.START
+    outages = [Outage(start + 0.9, 1.5, 0.1), Outage(start + 2.5, 0.4, 0.1), Outage(start + 5.5, 2, 0.1, lasting=True)]
+    add_incidents(path, outages, [], start + 7)
+    rows = _rows(path)
+    assert "".join(row["without_writes"] for row in rows) == "1110011"
+    assert {second: row["marks"] for second, row in enumerate(rows) if row["marks"]} == {
+        2: "rate 5/s; 1.50 s without writes (± 0.10 s); 0.40 s without writes (± 0.10 s)",
+        6: "≥ 2.00 s without writes (± 0.10 s)",
+    }
+    rest = {"without_writes": "", "marks": ""}
+    assert [row | rest for row in rows] == [row | rest for row in before]
+
+
+def test_incidents_skip_a_removed_timeline_and_report_an_unreadable_one(tmp_path):
+    add_incidents(tmp_path / "gone.csv", [], [], 0.0)
+    assert list(tmp_path.iterdir()) == []
+    with pytest.raises(ResultsError, match="can't be written"):
+        add_incidents(tmp_path, [], [], 0.0)
 
 
 def test_the_earlier_file_stays_until_the_new_one_is_complete(tmp_path):
