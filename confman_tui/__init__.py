@@ -1,3 +1,3 @@
 """confman-tui: benchmark a Raft cluster from the terminal and watch its elections under load."""
 
-__version__ = "0.12.0"
+__version__ = "0.13.0"
