@@ -53,8 +53,8 @@ def why_text(election: Election, names: NodeNames) -> str:
     return clean(explanation_text(election, names) or evidence)
 
 
-def election_summary_text(election: Election, names: NodeNames) -> str:
+def election_summary_text(election: Election, names: NodeNames, *, ongoing: bool = False) -> str:
     cause = cause_label(election, names)
     opening = "" if election.stalled or election.is_loss_presumed else "election after "
-    head = f"{opening}{cause} {outcome_text(election, names)}"
+    head = f"{opening}{cause} {outcome_text(election, names, ongoing=ongoing)}"
     return clean(": ".join(filter(None, (head, cost_text(election)))))
