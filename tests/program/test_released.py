@@ -227,6 +227,22 @@ def test_a_suite_of_a_small_count_a_kill_and_a_watch_of_0_12_0(tmp_path, said):
     assert "never without a leader" in said("runs", "show", "watch", *where)
 
 
+def test_a_run_with_an_overview_a_build_and_too_many_failures_of_0_13_0(tmp_path, said):
+    folder = shutil.copytree(STORED / "results-14", tmp_path / "results")
+    where = ("--output-dir", str(folder))
+    assert "problems" not in json.loads(said("runs", "--json", *where))
+    (overview,) = folder.glob("runs/*write-1u*/overview.ndjson.gz")
+    report = said("report", "write-1u", "--format", "markdown", *where)
+    assert "1.49 ± " in report
+    overview.unlink()
+    assert said("report", "write-1u", "--format", "markdown", *where) == report
+    assert "durability passed: 0 lost" in said("check", "write-1u", *where)
+    assert said("runs", "show", "write-10u", *where).startswith("failed (too many requests failed)")
+    launched = json.loads(said("runs", "show", "read-1u", "--json", *where))["run"]
+    assert (launched["build"]["hashes"], launched["git_edited"]) == (["1246883d"], True)
+    assert "never without a leader" in said("runs", "show", "watch", *where)
+
+
 def test_settings_of_0_2_0_may_bind_keys_that_later_versions_use(tmp_path, said):
     file = tmp_path / "config" / "confman-tui" / "config.toml"
     file.parent.mkdir(parents=True)
