@@ -166,6 +166,8 @@ def thresholds(draw):
     unit = ""
     if measured_in in (Unit.MICROSECONDS, Unit.SECONDS):
         unit = draw(st.sampled_from(["us", "ms", "s", *([""] if measured_in is Unit.MICROSECONDS else [])]))
+    elif measured_in is Unit.COUNT:
+        amount = Decimal(draw(st.integers(0, 999_999)))
     elif measured_in is Unit.BYTES:
         unit = draw(st.sampled_from(["kb", "mb", "gb"]))
     elif measured_in is Unit.SHARE:
