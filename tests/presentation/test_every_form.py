@@ -150,8 +150,8 @@ def advised_arguments(shown):
         for command in re.findall("`([^`]*)`", advice):
             words = shlex.split(command.removeprefix("confman-tui "))
             advised.append([*own_command, *words] if words[0].startswith("--") else words)
-        for flag, number in re.findall(r"(--[a-z-]+)(?: (\d\w*|leader))?", re.sub("`[^`]*`", "", advice)):
-            advised.append([*own_command, flag, *filter(None, [number or VALUES_BY_FLAG.get(flag)])])
+        for flag, value in re.findall(r"(--[a-z-]+)(?: (\d\w*|leader|'[^']*'))?", re.sub("`[^`]*`", "", advice)):
+            advised.append([*own_command, flag, *filter(None, [value.strip("'") or VALUES_BY_FLAG.get(flag)])])
     return advised
 
 
