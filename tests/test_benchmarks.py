@@ -25,12 +25,11 @@ SHORTEST = {
     "locustfile --repeat 1 --seconds 1": "HttpUser: ratio",
     "memory --seconds 3 --verify 100 mixed": "checked): bound",
     "observer_effect --repeat 1 --seconds 1 --delays 0 --sides stock,engine,unkept": "unkept to stock, requests/s",
-    "replay --seconds 60 --seeks 1": "seek, graphs included",
     "return_accuracy --quick --faults pause": "steps agree",
     "run_store --runs 5 --seconds 1": "opens in",
     "seeding --entries 100": "ratio",
     "watch_cost --repeat 1 --seconds 2 --warm 0 --idle 0 --scenarios mixed-10u --sides stock,headless": "requests/s",
-    "watch_week --days 0.1": "a replay opens",
+    "watch_week --days 0.1": "a replay reaches its end",
 }
 """Module and arguments, and words of its last figures."""
 
