@@ -2,6 +2,7 @@
 
 import csv
 import json
+from itertools import count, takewhile
 
 import pytest
 
@@ -42,6 +43,16 @@ def assert_agrees(reported, log, *, warmup_s=0, duration_s=4, **limits):
     assert reported["max_us"] == pytest.approx(expected["max_us"], abs=500_000)
 
 
+def lowest_rate_in(log, *, until_s, users=10):
+    """Return the lowest rate of the seconds before ``until_s``, of which the first counts from half its length on.
+    After its first request, each of a user's requests shows that the one before has ended."""
+    rates = []
+    for end_s in takewhile(lambda end_s: end_s >= 0.5, count(until_s, -1)):
+        ended = sum(end_s - 1 < entry.arrived_s <= end_s for entry in log[users:])
+        rates.append(ended / min(1, end_s))
+    return min(rates)
+
+
 @pytest.mark.parametrize("workers", ["", "--workers 2"])
 def test_an_open_loop_on_a_queue_has_the_rate_that_the_server_served(tmp_path, workers):
     line = f"--scenario read-10u --rate 70 --warmup 1 --duration 4 --request-timeout 10s {workers}"
@@ -80,10 +91,13 @@ def test_a_last_request_that_hangs_counts_for_latency_only(tmp_path, workers):
 @pytest.mark.parametrize("last_takes_s", [1.2, 3])
 def test_a_locustfile_is_measured_from_its_first_user_to_its_stop(tmp_path, last_takes_s):
     (tmp_path / "writer.py").write_text(LOCUSTFILE.format(start_up_s=1.4))
-    line = "-f writer.py --reads leader --duration 4 --threshold write.rps[1s]>130 -- --stop-timeout 10"
+    line = "-f writer.py --reads leader --duration 4 --threshold write.rps[1s]>0 -- --stop-timeout 10"
     reported, log = run_on(one_hangs(2, last_takes_s, otherwise=0.05), line, tmp_path)
     assert_agrees(reported, log, duration_s=log[-1].arrived_s)
     assert (reported["hung_requests"], reported["lower_bounds"]) == (0, [])
+    # The first second with load has 0.6 s of it. With its start-up, its rate would be 40 % lower.
+    (threshold,) = reported["thresholds"]
+    assert threshold["value"] == pytest.approx(lowest_rate_in(log, until_s=reported["window_s"]), rel=0.2)
 
 
 @pytest.mark.parametrize(("takes", "hung"), [(all_hang(1, 60, otherwise=0.05), 10), (constant(1.7), 0)])
