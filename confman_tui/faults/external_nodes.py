@@ -186,10 +186,17 @@ class ExternalNodes:
         if why := self.restarter.why_not(node):
             raise FaultRefusedError(f"nothing was started on port {port_of(node)}: {why}")
 
-    def prepare(self, node: str) -> None:
-        """Start the guard and find the node's process, which together take up to a few hundred ms."""
-        with self._lock, suppress(FaultRefusedError):
+    def start_guard(self) -> None:
+        """Start the guard unless it runs, and wait the half second until it is ready. If it can't be started, the next
+        fault is refused with the reason."""
+        with suppress(FaultRefusedError):
             self.guard.start()
+            self.guard.wait_until_ready(_GUARD_PROCESS_TIMEOUT_S)
+
+    def prepare(self, node: str) -> None:
+        """Start the guard, and find the node's process, which takes up to some 100 ms."""
+        self.start_guard()
+        with self._lock, suppress(FaultRefusedError):
             if self._methods.once_confirmed.signals:
                 self._cached_lookups[node] = (monotonic(), self.process_of(node))
 

@@ -91,6 +91,10 @@ class Ping(msgspec.Struct, frozen=True, tag=True):
     """A message that the guard sends back at once, after all its earlier reports."""
 
 
+class Ready(msgspec.Struct, frozen=True, tag=True):
+    """The guard's first report. From then on it begins a task at once."""
+
+
 class Done(msgspec.Struct, frozen=True, tag=True):
     """The guard's report that the task with this `number` has finished."""
 
@@ -135,7 +139,7 @@ class UndoFailed(msgspec.Struct, frozen=True, tag=True):
         return f"{self.task.node} may still be {state}: the command that ends that {self.problem}{way}"
 
 
-Report = Done | NodeStarted | UndoBegan | UndoFailed | Ping
+Report = Ready | Done | NodeStarted | UndoBegan | UndoFailed | Ping
 
 
 class Guard:
@@ -151,6 +155,8 @@ class Guard:
         self._deadlines: dict[tuple[str, FaultKind], Deadline] = {}
         self._begun_undos: deque[UndoBegan] = deque()
         self._pinged = threading.Event()
+        self._start_is_over = threading.Event()
+        """Set once the latest guard process is ready, or has ended."""
         self._failed_undos: list[UndoFailed] = []
         self._last_task_number = 0
         self._lock = threading.RLock()
@@ -173,11 +179,17 @@ class Guard:
                 raise FaultRefusedError(f"nothing was done: the guard can't be started ({error.strerror})") from error
             finally:
                 os.close(terminal)
+            self._start_is_over.clear()
             self._listener = start_thread(self._receive_results, process, name="fault guard")
             for task in tuple(self._lasting_faults.values()):
                 self.submit(msgspec.structs.replace(task, argv=(), ends_fault=None))
             for deadline in tuple(self._deadlines.values()):
                 self.move_deadline(deadline)
+
+    def wait_until_ready(self, timeout_s: float) -> None:
+        """Wait until the started guard is `Ready`. A task that is submitted sooner waits for the rest of that start,
+        which would count as its command's time."""
+        self._start_is_over.wait(timeout_s)
 
     def submit(self, task: Task) -> Future[Done]:
         """Send a task to the guard. May raise FaultRefusedError."""
@@ -245,12 +257,15 @@ class Guard:
         with suppress(OSError, ValueError):
             for report in receive_all(process.stdout.fileno(), Report):
                 self._on_report(report)
+        self._start_is_over.set()
         while self._tasks:
             number, (_, future) = self._tasks.popitem()
             future.set_result(Done(number, "was lost with the guard that ran it", monotonic()))
 
     def _on_report(self, report: Report) -> None:
         match report:
+            case Ready():
+                self._start_is_over.set()
             case Ping():
                 self._pinged.set()
             case NodeStarted():

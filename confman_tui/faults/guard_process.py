@@ -26,7 +26,19 @@ from confman_tui.core.supervision import reporting_unexpected, start_thread
 from confman_tui.core.text.untrusted import printable_line
 from confman_tui.faults.commands.running import run_command
 from confman_tui.faults.commands.shared_restart import SharedRestart
-from confman_tui.faults.guard import Begin, Deadline, Done, NodeStarted, Ping, Report, Task, Undo, UndoBegan, UndoFailed
+from confman_tui.faults.guard import (
+    Begin,
+    Deadline,
+    Done,
+    NodeStarted,
+    Ping,
+    Ready,
+    Report,
+    Task,
+    Undo,
+    UndoBegan,
+    UndoFailed,
+)
 from confman_tui.faults.local_process import accepts_connections
 from confman_tui.faults.own_processes.restarter import run_starter, why_not_startable_now
 from confman_tui.faults.own_processes.start_record import StartOutcome
@@ -307,6 +319,7 @@ class GuardProcess:
                     os.environb.clear()
                     for key, text in message.environment.items():
                         os.environb[key.encode("latin-1")] = text.encode("latin-1")
+                    self._report(Ready())
                 case Task():
                     node = self._guard_of(message.node)
                     node.queue(node.run_task, message)

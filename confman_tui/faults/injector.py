@@ -261,7 +261,7 @@ class FaultInjector:
                     raise FaultRefusedError(f"the command for {action} would be the same for several nodes: {line}")
 
     def prepare(self, nodes: Iterable[str]) -> None:
-        """Look up the nodes' processes and start the process that undoes faults at exit. May take a few hundred ms."""
+        """Look up the nodes' processes and start the process that undoes faults at exit. May take a second."""
         for node in nodes:
             self._control.prepare(node)
 

@@ -3,6 +3,7 @@
 import pytest
 
 from tests.support.etcd_members import etcd_members
+from tests.support.fault_runs import document_of
 from tests.support.hosted_program import hosted_document
 from tests.support.plugins import EXAMPLE, plugin_flags
 from tests.support.program import SUITE
@@ -32,7 +33,7 @@ def test_a_drill_with_only_the_required_methods(tmp_path):
     with etcd_members() as cluster:
         before, flags = cluster.leader().url, plugin_flags(tmp_path, BARE, cluster.urls)
         line = "drill --fault pause --rounds 1 --users 3 --request-timeout 1s --allow-faults --yes"
-        drill = document(line, flags, tmp_path)
+        drill = document_of([*line.split(), *flags], tmp_path)
         assert drill["rounds"][0]["new_leader"] == cluster.leader().url != before
         assert drill["rounds"][0]["term_after"] is None
         assert cluster.key_count() == 0

@@ -165,6 +165,21 @@ def control():
     made.close()
 
 
+def test_a_fault_is_prepared_only_once_its_guard_is_ready(control, monkeypatch, tmp_path):
+    slow = f"sleep 0.3; touch {tmp_path}/started; exec {sys.executable} -m {guard.GUARD_MODULE} 2 2"
+    monkeypatch.setattr(guard, "start", lambda *_, **__: child_start.start("", command=shell(slow)))
+    monkeypatch.setattr(external_nodes, "_GUARD_PROCESS_TIMEOUT_S", None)
+    control.prepare("http://127.0.0.1:1")
+    assert (tmp_path / "started").exists()
+
+
+def test_no_fault_waits_for_a_guard_that_has_ended_at_its_start(control, monkeypatch):
+    monkeypatch.setattr(guard, "start", lambda *_, **__: child_start.start("", command=shell("read begin")))
+    monkeypatch.setattr(external_nodes, "_GUARD_PROCESS_TIMEOUT_S", None)
+    control.prepare("http://127.0.0.1:1")
+    assert control.close() == ()
+
+
 def test_nothing_is_paused_without_a_guard(control, monkeypatch):
     with listener() as (node, process):
         monkeypatch.setattr(guard, "start", raising(OSError(errno.EMFILE, "Too many open files")))

@@ -57,6 +57,27 @@ def test_a_suspended_program_does_not_prolong_a_pause(cluster, tmp_path):
     wait_for(lambda: not program.family(), lambda: f"processes left: {program.family()}")
 
 
+SLOW_GUARD = """
+import pathlib, sys, time
+if any(argument.endswith(".guard_process") for argument in sys.orig_argv):
+    time.sleep(2)
+    pathlib.Path("guard-started").touch()
+"""
+
+
+def test_the_load_begins_only_once_the_guard_can_run_its_first_fault(cluster, tmp_path):
+    (tmp_path / "sitecustomize.py").write_text(SLOW_GUARD)
+    faults = ["--faults", "pause follower @0s for 500ms", "--duration", "2", "--verify", "off"]
+    program = StartedProgram([*RUN, *signal_commands(cluster, tmp_path), *faults], tmp_path, PYTHONPATH=str(tmp_path))
+    try:
+        program.wait_said("write-1u started")
+        assert (tmp_path / "guard-started").exists()
+        program.wait_end(2 * DEADLINE_S)
+    finally:
+        program.process.kill()
+    assert (tmp_path / "ran").read_text().split() == ["STOP", "CONT"]
+
+
 def test_a_run_goes_on_and_gives_its_result_while_its_progress_is_not_read(cluster, tmp_path):
     source, sink = full_pipe()
     arguments = [*RUN, *signal_commands(cluster, tmp_path), "--faults", "pause follower @1s for 1s", "--duration", "3"]

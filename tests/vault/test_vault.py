@@ -4,6 +4,7 @@ import json
 
 import pytest
 
+from tests.support.fault_runs import document_of
 from tests.support.hosted_program import hosted, hosted_status, hosted_watch, run_hosted
 from tests.support.light_runs import BRIEF_RUN
 from tests.support.program import SUITE, run
@@ -96,7 +97,8 @@ def test_writes_that_standbys_forwarded_to_a_dying_leader_are_no_phantoms(tmp_pa
 def test_a_pause_drill_sees_the_election_without_a_term(vault, tmp_path):
     """Two users, because ten make Vault so slow on a busy machine that the downtime can only be guessed."""
     before = vault.leader().url
-    drill = document(vault, tmp_path, "drill --fault pause --rounds 1 --users 2 --late 0 --allow-faults --yes")
+    line = "drill --fault pause --rounds 1 --users 2 --late 0 --allow-faults --yes"
+    drill = document_of([*line.split(), *vault.flags], tmp_path, CONFMAN_BENCH_API_KEY=vault.token)
     (round_,) = drill["rounds"]
     assert round_["new_leader"] == vault.leader().url != before
     assert round_["term_after"] is None

@@ -61,6 +61,11 @@ class FaultTracker:
     def writes(self) -> WriteStream:
         return self._monitor.recorder.stream
 
+    async def start_guard(self) -> None:
+        """Have the guard ready, if faults need one, so that its start delays no fault and takes no CPU from a load."""
+        if (external := self.injector.external_nodes) is not None:
+            await asyncio.to_thread(external.start_guard)
+
     async def prepare(self, kind: FaultKind, target: str, nodes: Sequence[str], *, by: str) -> None:
         """Poll the cluster faster, and prepare a fault on ``nodes``. ``target`` names them, such as "the leader"."""
         listed = [node for node in nodes if node in self.log.view.membership.endpoints]

@@ -190,6 +190,8 @@ async def new_run(
     if plan.write_share > 0:
         cluster.dataset.note_writing_run()
     plan = await source.prepare(session, plan, is_step=step is not None)
+    if schedule:
+        await cluster.incidents.fault_tracker.start_guard()
     await cluster.generator_monitor.prepare_run()
     warmth = await warmth_for_run(session, plan)
     entries_before = await cluster.count_keys(plan.workload) or 0  # None after a stop: the run will not begin
