@@ -63,6 +63,7 @@ class RunFiles:
         self.locust_csv_prefix = directory / f"{settings.tier}-{name}"
         self.timeline = TimelineWriter(path_of(directory, settings.tier, name, "timeline.csv"), nodes)
         self._timeline_file: Path | None = None
+        self._published_files: tuple[Path, ...] = ()
         self.report_write_errors()
 
     def report_write_errors(self) -> None:
@@ -92,21 +93,27 @@ class RunFiles:
             targets[self._timeline_file] = self._published_timeline
         try:
             with publishing(self._output_dir, [*targets.values(), *self._published_later], notify):
-                return replace(outcome, files=publish(targets))
+                self._published_files = publish(targets)
         except ResultsError as error:
             self._report_write_error(str(error))
-            return replace(outcome, files=())
+        return replace(outcome, files=self._published_files)
 
     async def add_incidents(
         self, outages: Sequence[Outage], elections: Sequence[Election], load_ended: float, notify: Callable[[str], None]
     ) -> None:
-        """Add the write downtime and the elections to the closed timeline, and publish it again."""
+        """Add the write downtime and the elections to the closed timeline, and publish it again. A run without a folder
+        has only its published copy left."""
         if self._timeline_file is None or not (outages or elections or self.timeline.shows_downtime):
             return
+        published = self._published_timeline
         with reporting_errors(self._report_write_error):
-            await asyncio.to_thread(add_incidents, self._timeline_file, outages, tuple(elections), load_ended)
-            with publishing(self._output_dir, [self._published_timeline], notify):
-                publish({self._timeline_file: self._published_timeline})
+            if self._folder is not None:
+                await asyncio.to_thread(add_incidents, self._timeline_file, outages, tuple(elections), load_ended)
+                with publishing(self._output_dir, [published], notify):
+                    publish({self._timeline_file: published})
+            elif published in self._published_files:
+                with publishing(self._output_dir, [published], notify):
+                    await asyncio.to_thread(add_incidents, published, outages, tuple(elections), load_ended)
 
     def remove_scratch(self) -> None:
         shutil.rmtree(self._scratch, ignore_errors=True)

@@ -37,3 +37,17 @@ async def test_the_rows_agree_with_the_result(tmp_path, kill_at, outage_s):
     assert seconds_with("marks", f"{outage.seconds:.2f} s without writes") == [second_of(outage.end)]
     assert seconds_with("marks", "leader ") == [second_of(shown_elected_at(election))]
     assert seconds_with("marks", "kill ") == [second_of(outage.fault.at)]
+
+
+async def test_a_run_without_a_folder_has_them_in_its_published_timeline(tmp_path):
+    (tmp_path / "results").mkdir()
+    (tmp_path / "results/runs").write_text("in the way")
+    async with SimulatedCluster(outage_s=1.8) as cluster:
+        for _ in range(2):
+            ended = await run_command("--scenario write-10u --duration 4 --faults 'kill leader @1.1s'", cluster)
+    (outage,) = ended.result.outages
+    (published,) = tmp_path.rglob("*_timeline*.csv")  # the second run knew the first one's file for its own
+    rows = list(csv.DictReader(published.read_text().splitlines()))
+    assert [row["without_writes"] for row in rows[:4]] == ["0", "1", "1", "0"]
+    assert f"{outage.seconds:.2f} s without writes" in rows[2]["marks"]
+    assert "leader " in rows[2]["marks"]
