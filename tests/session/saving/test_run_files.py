@@ -34,3 +34,20 @@ async def test_each_kind_of_incident_alone_is_published(tmp_path, was_flagged, o
     assert "".join(row["without_writes"] for row in rows) == flags
     assert marks in "".join(row["marks"] for row in rows)
     assert not any(said)
+
+
+async def test_a_run_that_could_not_publish_leaves_an_earlier_runs_timeline_alone(tmp_path):
+    said = []
+    settings = result_samples.settings_for(tmp_path)
+    (unreadable := tmp_path / "unreadable/small-write-10u_stats.csv").mkdir(parents=True)
+    for of_locust in ((), (unreadable,)):
+        files = RunFiles(plan(), settings, None, "write-10u", "write-10u", NODES, START, said.append)
+        files.timeline.append_row(result_samples.sample(0))
+        files.close()
+        outcome = files.publish(result_samples.outcome(files=of_locust), said.append)
+        files.remove_scratch()
+    assert outcome.files == ()
+    earlier = tmp_path / "small-write-10u_timeline.csv"
+    before = earlier.read_bytes()
+    await files.add_incidents([Outage(START, 0.5, 0.1)], [], START + 1, said.append)
+    assert earlier.read_bytes() == before
