@@ -31,7 +31,7 @@ KEYS_REMOVED = Reason("keys removed")
 KEYS_EXPIRED = Reason("keys expired")
 _REMOVED_TEXT = "somebody removed the run's keys"
 _EXPIRED_TEXT = "the store deleted the run's keys"
-_CHECKS_OF_KEYS = ("counters", "watches", "leases", "reads")
+_CHECKS_OF_KEYS = ("counters", "watches", "leases", "reads", "missed keys")
 """Besides durability, the checks that fail when keys are deleted from outside."""
 _KEYS_REMOVED = "somebody removed the run's keys"
 _KEYS_EXPIRED = "the store deleted the run's keys"

@@ -1,65 +1,31 @@
-"""Counts the requests that failed outside any fault or election. No I/O.
+"""Counts the failed requests that have no excuse (`confman_tui.results.timeline.excused_failures`). No I/O.
 
-Any such failure is a warning. The run fails if they are over a tenth of its reads or of its writes, and at least five.
+Any such failure is a warning. The run fails if they are over a tenth of one operation's requests, and at least five.
 """
 
 from collections import Counter
 from collections.abc import Collection, Iterable, Mapping, Sequence
-from math import inf
-from typing import Any, Literal, NamedTuple
+from typing import Any, Literal
 
-import msgspec
-
-from confman_tui.clients.failure_causes import shown_error_text
+from confman_tui.clients.failure_causes import LOCAL_CAUSES, NOT_THE_CLUSTERS_CAUSES, Cause, shown_error_text
+from confman_tui.clients.failure_log import FailedRequests
 from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.errors import EXIT_NO_SUCCESS, Reason
-from confman_tui.core.text.numbers import counted, in_brackets
-from confman_tui.elections.election import Election
-from confman_tui.findings.advice import Advice
+from confman_tui.core.periods import Period, overlaps
+from confman_tui.core.text.numbers import counted, in_brackets, name_list
+from confman_tui.findings.advice import RENEW_CREDENTIALS, Advice, AdviceContext
 from confman_tui.findings.finding import Finding, FindingStatus
 from confman_tui.findings.statement import Statement
 from confman_tui.settings.workload import READ_KINDS, WRITE_KINDS, OperationKind
 
 CHECK = "failed requests"
-AFTERMATH_S = 1.0
-"""Requests may still fail for this long after a recovery or an election, on connections from before."""
 MAX_FAILED_SHARE = 0.1
 MIN_FAILURES = 5
 """Fewer never fail a run, so that one hiccup does not decide a very short one."""
-Period = tuple[float, float]
-"""(start, end) in seconds since the epoch; the end is infinite while the period lasts."""
+_UNCOUNTED_CAUSES = LOCAL_CAUSES | {Cause.THROTTLED, Cause.PLUGIN_ERROR}
+"""These are limits of this machine or of this client, or a bug in its plug-in."""
 
-
-class FailedRequests(msgspec.Struct, frozen=True):
-    """Requests that failed, were all sent at ``since`` or later, and had all ended by ``until``."""
-
-    since: float
-    until: float
-    count: int
-    error_texts: Mapping[str, int] = msgspec.field(default_factory=dict)
-    by_kind: Mapping[OperationKind, int] = msgspec.field(default_factory=dict)
-    """Without those that failed on this machine, before they were sent."""
-    by_node_and_kind: Mapping[tuple[str, OperationKind], int] = msgspec.field(default_factory=dict)
-    """By the node that they were sent to. This includes failures that ``count`` leaves out, such as throttling."""
-
-    def without_nodes(self, nodes: Collection[str]) -> FailedRequests:
-        """Return the failures of the requests that were sent to other nodes."""
-        excused = Counter[OperationKind]()
-        for (node, kind), count in self.by_node_and_kind.items():
-            if node in nodes:
-                excused[kind] += count
-        count = max(0, self.count - excused.total())
-        of_others = {key: number for key, number in self.by_node_and_kind.items() if key[0] not in nodes}
-        return msgspec.structs.replace(
-            self, count=count, by_kind=Counter(self.by_kind) - excused, by_node_and_kind=of_others
-        )
-
-
-class NodeLeftDown(NamedTuple):
-    """A node that one of our faults kept down from ``since`` until the load's end, while a quorum remained."""
-
-    node: str
-    since: float
+_Group = Literal["reads", "writes", "requests"]
 
 
 class UnexplainedFailures(Statement, frozen=True):
@@ -73,6 +39,8 @@ class UnexplainedFailures(Statement, frozen=True):
     errors: int
     sent_to: str = ""
     """The base URLs of the nodes that they were sent to, with spaces between them; empty if any is unknown."""
+    was_disturbed: bool = False
+    """Whether a fault or an election went on meanwhile, which does not excuse them."""
 
     def as_consequence(self) -> str:
         return f"{counted(self.count, 'request')} to it failed"
@@ -89,107 +57,105 @@ class TooManyFailures(UnexplainedFailures, frozen=True, kw_only=True):
     usual_advice = Advice(
         Reason.TOO_MANY_FAILURES, "read the nodes' logs, or allow more with --threshold 'failures.rate<50%'"
     )
+    if_denied = usual_advice.for_cause(RENEW_CREDENTIALS)
 
-    group: Literal["reads", "writes", "requests"]
+    group: _Group
+    operations: str = ""
+    """The operations that failed too often, with spaces between them; empty if all in the ``group`` did."""
+    were_denied: bool = False
+    """Whether most of these failures were denials."""
 
     def sentence(self, names: NodeNames) -> str:
-        return _unexplained_failures(self, self.group, names)
+        noun = f"{name_list(self.operations.split())} requests" if self.operations else self.group
+        return _unexplained_failures(self, noun, names)
+
+    def advice_on(self, context: AdviceContext) -> Advice:
+        return self.if_denied if self.were_denied else self.usual_advice
 
 
 def _unexplained_failures(found: UnexplainedFailures, noun: str, names: NodeNames) -> str:
     error = names.in_quoted_text(shown_error_text(found.error or ""))
     example = in_brackets(f"most often {error}" if found.errors > 1 else error)
-    return f"{found.count:,} of {found.requests:,} {noun} failed outside any fault or election{example}"
-
-
-def election_periods(elections: Sequence[Election], last_begun_at: float | None = None) -> list[Period]:
-    """Return the period of each finished election, and of the one that began at ``last_begun_at`` if it is still
-    open. A leader that only stalled and then went on explains no failure."""
-    periods = [(election.origin, _end_of(election)) for election in elections if not election.leader_stayed]
-    if last_begun_at is not None and all(_end_of(election) < last_begun_at for election in elections):
-        periods.append((last_begun_at, inf))
-    return periods
-
-
-def _end_of(election: Election) -> float:
-    steps = (election.serving_s, election.agree_s, election.first_write_s)
-    return election.origin + max((step for step in steps if step is not None), default=inf)
-
-
-def unexplained_failures(failures: Iterable[FailedRequests], disturbances: Iterable[Period]) -> list[FailedRequests]:
-    """Return the failures that overlap none of the ``disturbances``, which are the periods of faults and elections."""
-    periods = tuple(disturbances)
-    return [
-        failed
-        for failed in failures
-        if not any(start <= failed.until and failed.since <= end + AFTERMATH_S for start, end in periods)
-    ]
-
-
-def without_nodes_left_down(
-    failures: Iterable[FailedRequests], left_down: Sequence[NodeLeftDown]
-) -> list[FailedRequests]:
-    """Return the failures without those of the requests to a node that we had left down by then."""
-    remaining = (
-        failed.without_nodes({down.node for down in left_down if down.since <= failed.until}) for failed in failures
-    )
-    return [failed for failed in remaining if failed.count]
+    when = "beyond what a fault or election excuses" if found.was_disturbed else "outside any fault or election"
+    return f"{found.count:,} of {found.requests:,} {noun} failed {when}{example}"
 
 
 def failed_requests_finding(
-    unexplained: Iterable[FailedRequests], requests: int, decisive: Mapping[OperationKind, int] | None = None
+    unexcused: Sequence[FailedRequests],
+    sent: Mapping[OperationKind, int],
+    decisive: Collection[OperationKind],
+    disturbances: Sequence[Period] = (),
 ) -> Finding | None:
-    """Return a failure or a warning with the most frequent error; None if no failure is unexplained.
+    """Return a failure or a warning with the most frequent error, or None. ``sent`` counts the run's requests, and
+    ``decisive`` are the operations whose failures can fail it. ``disturbances`` are the times of faults and elections.
 
-    ``decisive`` counts the run's requests of each kind whose failures can fail it; None if no kind can.
+    Denials can fail the run, but get no warning here. They have their own, as throttling and a plug-in's errors do.
     """
-    seconds = list(unexplained)
-    texts = Counter[str]()
-    by_kind = Counter[OperationKind]()
-    by_node = Counter[str]()
-    for failed in seconds:
-        texts.update(failed.error_texts)
-        by_kind.update(failed.by_kind)
-        for (node, _), number in failed.by_node_and_kind.items():
-            by_node[node] += number
-    count = sum(failed.count for failed in seconds)
-    if not count:
+    counting = [failed for failed in unexcused if failed.kind in decisive and failed.cause not in _UNCOUNTED_CAUSES]
+    failed_by_kind = Counter[OperationKind]()
+    for failed in counting:
+        failed_by_kind[failed.kind] += failed.count
+    over_limit = {
+        kind
+        for kind, count in failed_by_kind.items()
+        if count >= MIN_FAILURES and count > MAX_FAILED_SHARE * sent[kind]
+    }
+    if over_limit:
+        too_many = _too_many([failed for failed in counting if failed.kind in over_limit], sent, disturbances)
+        metrics = {"unexplained": count_of(failed for failed in unexcused if failed.cause not in _UNCOUNTED_CAUSES)}
+        return Finding.of_check(CHECK, FindingStatus.FAILED, too_many, exit_code=EXIT_NO_SUCCESS, metrics=metrics)
+
+    failures = [failed for failed in unexcused if failed.cause not in NOT_THE_CLUSTERS_CAUSES]
+    if not failures:
         return None
-    warning = UnexplainedFailures(
-        count,
-        requests,
-        error=max(texts, key=texts.__getitem__, default=None),
-        errors=len(texts),
-        sent_to=" ".join(sorted(+by_node)) if by_node.total() >= count else "",
-        began_at=min(failed.since for failed in seconds),
-        ended_at=max(failed.until for failed in seconds),
+    warning = UnexplainedFailures(requests=sum(sent.values()), **_described(failures, disturbances))
+    return Finding.of_check(CHECK, FindingStatus.WARNING, warning, metrics={"unexplained": warning.count})
+
+
+def count_of(failures: Iterable[FailedRequests]) -> int:
+    return sum(failed.count for failed in failures)
+
+
+def error_texts_of(failures: Iterable[FailedRequests]) -> list[str]:
+    """Return the different error texts, the most frequent first."""
+    counts = Counter[str]()
+    for failed in failures:
+        counts[failed.text] += failed.count
+    return [text for text, _ in counts.most_common()]
+
+
+def _described(failures: Sequence[FailedRequests], disturbances: Sequence[Period]) -> dict[str, Any]:
+    """Return the fields of `UnexplainedFailures` that describe the failures."""
+    texts = error_texts_of(failures)
+    nodes = {failed.node for failed in failures}
+    return {
+        "count": count_of(failures),
+        "error": texts[0],
+        "errors": len(texts),
+        "sent_to": " ".join(sorted(nodes)) if all(nodes) else "",
+        "was_disturbed": any(overlaps(disturbances, failed.since, failed.until) for failed in failures),
+        "began_at": min(failed.since for failed in failures),
+        "ended_at": max(failed.until for failed in failures),
+    }
+
+
+def _too_many(
+    failures: Sequence[FailedRequests], sent: Mapping[OperationKind, int], disturbances: Sequence[Period]
+) -> TooManyFailures:
+    kinds = {failed.kind for failed in failures}
+    group: _Group = "requests"
+    in_group = set(sent)
+    if kinds.issubset(READ_KINDS):
+        group = "reads"
+        in_group.intersection_update(READ_KINDS)
+    elif kinds.issubset(WRITE_KINDS):
+        group = "writes"
+        in_group.intersection_update(WRITE_KINDS)
+    denied = count_of(failed for failed in failures if failed.cause is Cause.DENIED)
+    return TooManyFailures(
+        requests=sum(sent[kind] for kind in kinds),
+        group=group,
+        operations="" if kinds == in_group else " ".join(sorted(kinds)),
+        were_denied=2 * denied > count_of(failures),
+        **_described(failures, disturbances),
     )
-    metrics = {"unexplained": count}
-    if excess := _group_over_limit(by_kind, decisive or {}):
-        of_group: dict[str, Any] = {"count": excess.failed, "requests": excess.sent, "group": excess.name}
-        failure = TooManyFailures(**msgspec.structs.asdict(warning) | of_group)
-        return Finding.of_check(CHECK, FindingStatus.FAILED, failure, exit_code=EXIT_NO_SUCCESS, metrics=metrics)
-    return Finding.of_check(CHECK, FindingStatus.WARNING, warning, metrics=metrics)
-
-
-class _Group(NamedTuple):
-    name: Literal["reads", "writes", "requests"]
-    failed: int
-    sent: int
-
-
-def _group_over_limit(failed: Counter[OperationKind], sent: Mapping[OperationKind, int]) -> _Group | None:
-    """Return the reads or the writes if too many of them failed, and their sum if that holds for both."""
-
-    def group(name: Literal["reads", "writes"], kinds: Collection[OperationKind]) -> _Group:
-        chosen = [kind for kind in sent if kind in kinds]
-        return _Group(name, sum(failed[kind] for kind in chosen), sum(sent[kind] for kind in chosen))
-
-    reads = group("reads", READ_KINDS)
-    writes = group("writes", WRITE_KINDS)
-    over_limit = [
-        part for part in (reads, writes) if part.failed >= MIN_FAILURES and part.failed / part.sent > MAX_FAILED_SHARE
-    ]
-    if len(over_limit) > 1:
-        return _Group("requests", reads.failed + writes.failed, reads.sent + writes.sent)
-    return next(iter(over_limit), None)

@@ -4,6 +4,7 @@ from collections.abc import Callable
 
 from confman_tui.checks.counters import check_counters
 from confman_tui.checks.leaders import check_leaders
+from confman_tui.checks.missed_keys import check_missed_keys
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.checks.values import check_values
 from confman_tui.feature import features
@@ -15,6 +16,7 @@ Check = Callable[[RunHistory], Finding | None]
 CHECKS: tuple[Check, ...] = (
     check_leaders,
     check_values,
+    check_missed_keys,
     check_counters,
 )
 """The durability and reads checks run separately, because they return more than a `Finding`."""

@@ -2,7 +2,7 @@
 
 The load logs each value that is not a key's seeded one as a `Kind.VALUE_READ`; registers log all their reads. An
 acknowledged or indeterminate write to the same key explains a value, however old it is: staleness is another check's
-matter, and so is a missing key.
+matter, and so is a missing key. Nothing explains an entry that names another key (`Kind.OTHER_KEY_READ`).
 """
 
 from collections.abc import Iterator, Sequence
@@ -41,9 +41,10 @@ class UnwrittenValues(Statement, frozen=True):
 
 def check_values(history: RunHistory) -> Finding | None:
     """Fail if a read returned a value that nobody wrote to its key; None otherwise."""
-    if not history.checks_values:
-        return None
-    unexplained = (*_unexplained_load_reads(history.log), *_unexplained_register_reads(history.log))
+    unexplained = list(history.log.of_kinds(Kind.OTHER_KEY_READ))
+    if history.checks_values:
+        unexplained += _unexplained_load_reads(history.log)
+        unexplained += _unexplained_register_reads(history.log)
     if not (reads := sorted(unexplained, key=lambda read: read.start)):
         return None
     count = len({(read.namespace, read.key, read.value) for read in reads})
@@ -76,7 +77,7 @@ def _unexplained_register_reads(log: OperationLog) -> Iterator[Operation]:
 
 
 def _evidence(history: RunHistory, reads: Sequence[Operation]) -> Evidence:
-    digests = {read.value for read in reads if read.kind is Kind.VALUE_READ} - {NO_VALUE}
+    digests = {read.value for read in reads if read.kind is not Kind.REGISTER_READ} - {NO_VALUE}
     sources = {write.value: write for write in history.log.of_kinds(Kind.SEED, *READ_BACK) if write.value in digests}
     notes = []
     for read in reads:
@@ -90,6 +91,8 @@ def _evidence(history: RunHistory, reads: Sequence[Operation]) -> Evidence:
 
 def _value_text(read: Operation, source: Operation | None) -> str:
     """Describe the value that a read returned; ``source`` is a write of the same value, if there is one."""
+    if read.kind is Kind.OTHER_KEY_READ:
+        return "the entry of another key" if source is None else f"the entry of {source.namespace}/{source.key}"
     if source is None:
         return f"an unknown value of {read.revision:,} bytes" if read.kind is Kind.VALUE_READ else "an unknown value"
     if (source.namespace, source.key) == (read.namespace, read.key):

@@ -106,6 +106,7 @@ class Reason(StrEnum):
     NOT_STEADY = "not steady"
     NEVER_SENT = "never sent"
     REQUESTS_HUNG = "requests hung"
+    NO_RESPONSES = "no responses"
     STOPPED_EARLY = "stopped early"
     STOPPED_IN_WARMUP = "stopped in warm-up"
     INTERRUPTED = "interrupted"

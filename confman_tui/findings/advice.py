@@ -4,6 +4,8 @@ from dataclasses import KW_ONLY, dataclass, replace
 
 import msgspec
 
+RENEW_CREDENTIALS = "renew the credentials, with access to bench-"
+"""All keys that the benchmark writes begin with "bench-"."""
 RUN_AGAIN = "run it again to its end"
 MEASURE_PRECISELY = "measure more precisely, with more writes on an idle machine, or raise the limit"
 

@@ -38,6 +38,10 @@ class Kind(IntEnum):
     """The write that seeded a key before the run. It is logged only if the key is to be read back."""
     VALUE_READ = 16
     """A read of the load that found a value other than the seeded one; ``revision`` is the value's length."""
+    OTHER_KEY_READ = 17
+    """A read of the load that got the entry of another key; ``value`` is that entry's."""
+    MISSED_READ = 18
+    """A read of the load that was promised to be linearizable, and did not find a seeded key."""
     VERIFY = 32
     """The read-back of a written key after the run."""
 
@@ -46,6 +50,8 @@ READ_BACK = frozenset((Kind.PUT, Kind.OVERWRITE, Kind.DELETE))
 """The kinds whose keys the durability check reads back after a run."""
 WRITES = READ_BACK | {Kind.CAS, Kind.PROBE}
 """The kinds by which write downtime is measured. `OperationSink.started` is called when such a write is sent."""
+DOUBTFUL_READS = frozenset((Kind.VALUE_READ, Kind.OTHER_KEY_READ, Kind.MISSED_READ))
+"""The kinds under which those of the load's reads are logged that need a check after the run."""
 
 
 class Operation(Struct, frozen=True, array_like=True, gc=False):
@@ -90,4 +96,4 @@ class OperationSink(Protocol):
         """Record that a write (one of `WRITES`) is being sent."""
 
     def ended(self, operation: Operation, /) -> None:
-        """Record a finished operation. Of the load's reads, only a `Kind.VALUE_READ` is reported here."""
+        """Record a finished operation. Of the load's reads, only the `DOUBTFUL_READS` are reported here."""

@@ -26,6 +26,7 @@ from confman_tui.core.sizes import MAX_PAYLOAD
 from confman_tui.core.text.numbers import plural_s
 from confman_tui.history.operation import OperationSink
 from confman_tui.load.metrics.stalls import StallMeter
+from confman_tui.load.operations.key_check import KeyCheck
 from confman_tui.load.operations.mix import request_factories, weighted_mix
 from confman_tui.load.operations.reads_and_writes import WriteMaker, seeded_key_reads
 from confman_tui.load.operations.value_check import ValueCheck
@@ -113,9 +114,8 @@ class RunContext:
         self.writes = WriteMaker(plan, digests=history is not None)
         self.reads = seeded_key_reads(plan)
         """One prepared read request for each seeded key."""
-        self.value_check = (
-            None if history is None or plan.check_values == "off" else ValueCheck(plan, self.reads, history)
-        )
+        self.value_check = None if history is None or plan.check_values == "off" else ValueCheck(plan, history)
+        self.key_check = KeyCheck(plan, history) if history is not None and plan.checks_keys else None
         self.request_factories = request_factories(plan, self.reads, self.writes)
         self.next_request = weighted_mix(self.request_factories, plan.workload.mix)
         unknown = MAX_PAYLOAD if plan.keys and plan.write_share < 1 else 0

@@ -329,7 +329,7 @@ class ConfmanUser(FastHttpUser):
         return route(targets, self.number) == node
 
     def _report_request_end(self, kind: OperationKind, due: float | None, failure: RequestFailure | None) -> None:
-        """Report the request to the stall meter, the history, the check of values, and the statistics.
+        """Report the request to the stall meter, the history, the checks of values and keys, and the statistics.
 
         A request can have two nodes. If n1 redirects a write to n2, the statistics count it under n1 (``self.node``),
         while the failure and the history name n2 (``sender.node``).
@@ -362,6 +362,9 @@ class ConfmanUser(FastHttpUser):
         value_check = shared.value_check
         if value_check is not None and (failure is not None or value_check.samples_successes):
             value_check.on_response(sender.prepared, sender.body, failure, sender.node, ended - took_s, ended)
+        key_check = shared.key_check
+        if key_check is not None and (failure is not None or key_check.needs_successes):
+            key_check.on_response(sender.prepared, sender.body, failure, sender.node, sent_at, ended)
 
         late_us = None if due is None else int(self.late_s * 1e6)
         redirect_us = None if sender.redirect is None else sender.redirect.took_us

@@ -7,6 +7,7 @@ from dataclasses import dataclass, field, replace
 import msgspec
 
 from confman_tui.clients.failure_causes import Cause, ServerReply
+from confman_tui.clients.failure_log import FailedRequests
 from confman_tui.core.machine.local_limits import LocalLimit
 from confman_tui.core.percentiles import MedianAndTail, ShownPercentiles
 from confman_tui.core.periods import Period
@@ -25,12 +26,9 @@ class OperationSample(MedianAndTail):
     """How many of the successful requests ended after the load was told to stop."""
     timeouts: Mapping[int, int] = field(default_factory=dict, compare=False, repr=False)
     """Like `latencies`, for the requests that timed out, or failed only after a second or more."""
-    failed_by_cause: Mapping[Cause, int] = field(default_factory=dict, compare=False, repr=False, kw_only=True)
-    failed_by_node: Mapping[str, int] = field(default_factory=dict, compare=False, repr=False, kw_only=True)
-    """Both are set only in `SecondSample.operations`, until `SecondSample.compacted`."""
 
     def compacted(self) -> OperationSample:
-        return replace(self, latencies={}, timeouts={}, failed_by_cause={}, failed_by_node={})
+        return replace(self, latencies={}, timeouts={})
 
     @classmethod
     def merged(cls, parts: Collection[OperationSample], latencies: Mapping[int, int] | None = None) -> OperationSample:
@@ -177,6 +175,8 @@ class SecondSample(ShownPercentiles):
     """Whether a worker with users has not reported this second in time, or was lost."""
     counted: int | None = None
     """In a run with a count, how many of these requests have ended so far."""
+    failed_requests: tuple[FailedRequests, ...] = field(default=(), compare=False, repr=False)
+    """When and where the failed requests were open. Empty after `compacted`."""
 
     @property
     def measured(self) -> SecondSample:
@@ -221,10 +221,10 @@ class SecondSample(ShownPercentiles):
         return OperationSample.merged(parts, self.latencies if len(parts) == len(self.operations) else None)
 
     def compacted(self) -> SecondSample:
-        """Return a copy that takes less memory: it has no per-operation latencies and no list of stalled users."""
+        """Return a copy that takes less memory: without per-operation latencies, stalled users and failed requests."""
         operations = {kind: part.compacted() for kind, part in self.operations.items()}
         named = {name: part.compacted() for name, part in self.named.items()}
-        return replace(self, stalled=(), operations=operations, named=named, without_warmup=None)
+        return replace(self, stalled=(), operations=operations, named=named, without_warmup=None, failed_requests=())
 
     @property
     def ok(self) -> int:

@@ -8,7 +8,7 @@ from confman_tui.clients.failure_causes import CAUSE_TEXT, Cause
 from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.errors import EXIT_OK, EXIT_USAGE, Reason
 from confman_tui.core.text.numbers import in_brackets
-from confman_tui.findings.advice import Advice, AdviceContext
+from confman_tui.findings.advice import RENEW_CREDENTIALS, Advice, AdviceContext
 from confman_tui.findings.finding import Finding, FindingStatus
 from confman_tui.findings.statement import Statement
 from confman_tui.measurement.failure_rows import texts_of_cause
@@ -39,8 +39,7 @@ class RequestsThrottled(RefusedRequests, frozen=True):
 
 class RequestsDenied(RefusedRequests, frozen=True):
     kind = "denied"
-    # "bench-" is the prefix of all keys that the benchmark writes.
-    usual_advice = Advice("denied", "renew the credentials, with access to bench-")
+    usual_advice = Advice("denied", RENEW_CREDENTIALS)
 
     def sentence(self, names: NodeNames) -> str:
         what_happened = "were denied: check the credentials, their expiry and permissions"

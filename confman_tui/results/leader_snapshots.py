@@ -8,7 +8,7 @@ from math import inf
 from typing import NamedTuple
 
 from confman_tui.checks.client_stall import ClientStall
-from confman_tui.checks.failed_requests import election_periods
+from confman_tui.elections.periods import election_periods
 from confman_tui.results.disruptions import OWN_STALL_CAUSE, Outage
 from confman_tui.results.model import ScenarioResult
 

@@ -137,6 +137,11 @@ def unobserved_load(standstill: Period) -> Unobserved:
     return Unobserved(*standstill, Blindness.NOT_POLLED, failed_process=FailedProcess.LOAD)
 
 
+def explains_failures(disturbance: StandstillEffect | None, sample: SecondSample) -> bool:
+    """Return whether a standstill may have caused all of the sample's failed requests."""
+    return disturbance is not None and disturbance.failures == sample.failures
+
+
 def with_observed_stall(sample: SecondSample, disturbance: StandstillEffect | None) -> SecondSample:
     """Return the sample without the client stall that a standstill explains."""
     if disturbance is None:

@@ -117,11 +117,6 @@ class Workload:
         return not self.locustfile
 
     @property
-    def reports_open_requests(self) -> bool:
-        """Whether the age of a request is known while it is in flight, and not only when it has ended."""
-        return not self.locustfile
-
-    @property
     def can_block_itself(self) -> bool:
         """Whether the load may stand still through its own calls that block, with nothing wrong on this machine."""
         return bool(self.locustfile)

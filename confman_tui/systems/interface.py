@@ -174,6 +174,14 @@ class StatusError(ValueError):
         """True if another program responded; False if this system refused or sent impossible values."""
 
 
+class OtherKeyError(ValueError):
+    """The response to a read is a valid entry, but of another key."""
+
+    def __init__(self, value: str) -> None:
+        super().__init__("another key")
+        self.value = value
+
+
 class KnownValue(NamedTuple):
     """The value that a key must have, computed on demand because there may be a million keys."""
 
@@ -194,7 +202,8 @@ class Read(Protocol):
         """Return whether the body of a 200 response contains this key, with the expected value if one was given."""
 
     def value(self, body: bytes) -> str | None:
-        """Return the value in the body of a 200; None if the key is missing. Raise ValueError for any other body."""
+        """Return the value in the body of a 200; None if the key is missing. Raise OtherKeyError for another key's
+        entry, and ValueError for any other body."""
 
 
 class Listing[T](Protocol):

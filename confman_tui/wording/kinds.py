@@ -15,6 +15,7 @@ from confman_tui.checks import (
     failed_requests,
     leaders,
     linearizability,
+    missed_keys,
     node_errors,
     observed,
     restarts,
@@ -27,7 +28,7 @@ from confman_tui.checks.reads import finding as of_reads
 from confman_tui.faults import statements, unsynced_report
 from confman_tui.feature import features
 from confman_tui.findings.statement import KINDS, SavedStatement, Statement
-from confman_tui.results import client_findings
+from confman_tui.results import client_findings, waiting_users
 from confman_tui.results.reasons import after_runs, of_requests, of_runs, stuck_nodes
 from confman_tui.results.timeline import between_runs, frequent_elections, long_outages
 

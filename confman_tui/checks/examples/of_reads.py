@@ -59,16 +59,29 @@ def unwritten_value_example(history: RunHistory, reads: Sequence[Operation]) -> 
     affected_nodes = tuple(sorted({read.node for read in reads}))
     if read.kind is Kind.REGISTER_READ:
         return replace(register_example(history, read, (), affected_nodes), kind=ExampleKind.UNWRITTEN_VALUE, clue=None)
+    return _load_read_example(history, read, ExampleKind.UNWRITTEN_VALUE, affected_nodes)
+
+
+def missed_key_example(history: RunHistory, read: Operation, affected_nodes: tuple[str, ...]) -> Example:
+    example = _load_read_example(history, read, ExampleKind.READ, affected_nodes)
+    return replace(example, clue=ClueFinder(history).of_read(read))
+
+
+def _load_read_example(
+    history: RunHistory, read: Operation, kind: ExampleKind, affected_nodes: tuple[str, ...]
+) -> Example:
+    """Show a wrong read of the load with the last writes to its key."""
     earlier = (write for write in writes_to_key_of(read, history.log) if write.start <= read.end)
     writes, count = telling_writes(earlier, {read.value})
     names = value_names(writes)
     steps = [operation_step(write, names.get(write.value)) for write in writes]
+    returned = None if read.kind is Kind.MISSED_READ else names.get(read.value, "")
     return Example(
-        ExampleKind.UNWRITTEN_VALUE,
+        kind,
         f"{read.namespace}/{read.key}",
         wrong_nodes=(read.node,),
         affected_nodes=affected_nodes,
-        steps=(*steps, operation_step(read, names.get(read.value, ""), is_decisive=True)),
+        steps=(*steps, operation_step(read, returned, is_decisive=True)),
         omitted_operations=count - len(writes),
         origin=history.started,
     )

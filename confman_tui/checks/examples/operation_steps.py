@@ -4,7 +4,7 @@ from collections import deque
 from collections.abc import Collection, Iterable
 
 from confman_tui.findings.example import ExampleStep, StepKind, StepOutcome
-from confman_tui.history.operation import NO_VALUE, Kind, Operation
+from confman_tui.history.operation import DOUBTFUL_READS, NO_VALUE, Kind, Operation
 from confman_tui.history.write_outcome import WriteOutcome
 
 _LAST_WRITES = 4
@@ -13,7 +13,7 @@ _STEP_KINDS = {
     Kind.DELETE: StepKind.DELETE,
     Kind.CAS: StepKind.SWAP,
     Kind.REGISTER_READ: StepKind.READ,
-    Kind.VALUE_READ: StepKind.READ,
+    **dict.fromkeys(DOUBTFUL_READS, StepKind.READ),
 }
 _OUTCOMES = {
     WriteOutcome.ACKNOWLEDGED: StepOutcome.ACKNOWLEDGED,

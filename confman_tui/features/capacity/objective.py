@@ -11,6 +11,7 @@ from math import ceil
 
 import msgspec
 
+from confman_tui.clients.failure_causes import Cause
 from confman_tui.core.errors import Bottleneck, Reason, UsageError
 from confman_tui.features.capacity.trials import Trial, TrialOutcome
 from confman_tui.measurement.bottleneck import CPU_LIMIT, HIGH_CPU_WAIT, LOWER_RATE, REMEDIES, GeneratorStrain
@@ -106,6 +107,7 @@ class CapacityObjective(msgspec.Struct, frozen=True):
         - A fault was injected, or the rate was changed. The trial is void, even with an election: if the user kills
           the leader at 400 writes/s, that rate has not caused the election.
         - The load stood still although the generator was not busy, as after ^Z. The trial is void.
+        - Its requests were denied. The trial is void.
         - There was an election. The load is taken as its cause, and the search stays below this rate. A stall after
           which the same leader continued is no election.
         - The run was cut short, or did not make its load (a worker died, for example). The trial is void, unless a
@@ -116,6 +118,8 @@ class CapacityObjective(msgspec.Struct, frozen=True):
             return Trial(rate, TrialOutcome.VOID, "a fault was injected" if result.faults else "its rate was changed")
         if result.load_standstills and not _generator_was_busy(result):
             return Trial(rate, TrialOutcome.VOID, LOAD_STOOD_STILL)
+        if was_denied(result):
+            return Trial(rate, TrialOutcome.VOID, "its requests were denied")
         if new_term or any(not election.stalled for election in result.elections):
             return with_machine_of(result, Trial(rate, TrialOutcome.ELECTION, "election"))
         if result.outcome.invalid or (result.outcome.stopped_early and not result.aborted):
@@ -177,6 +181,14 @@ def _refuse_unfit_window(threshold: Threshold, step_s: float) -> None:
         raise UsageError(f"--threshold '{threshold}': in a capacity search, a window is not possible on throughput")
     if threshold.window_s > step_s:
         raise UsageError(f"--threshold '{threshold}': in a capacity search, a window must be no longer than --step")
+
+
+def was_denied(trial: ScenarioResult) -> bool:
+    """Return whether the trial had more failed requests than its thresholds allow, and most of them were denied. No
+    rate helps against that."""
+    failed = (parse(threshold.expression) for threshold in trial.thresholds if threshold.failed)
+    has_too_many_failures = any(threshold.definition.family is MetricFamily.FAILURES for threshold in failed)
+    return has_too_many_failures and 2 * trial.outcome.failures_by_cause.get(Cause.DENIED, 0) > trial.outcome.failures
 
 
 def _generator_was_busy(result: ScenarioResult) -> bool:

@@ -5,11 +5,19 @@ from dataclasses import dataclass, field, replace
 from typing import Any, Self, override
 
 from confman_tui.clients.failure_causes import Cause
-from confman_tui.core.errors import EXIT_GENERATOR_BOUND, EXIT_INCONCLUSIVE, EXIT_OK, EXIT_THRESHOLD, Reason
-from confman_tui.features.capacity.objective import with_machine_of
+from confman_tui.core.errors import (
+    EXIT_GENERATOR_BOUND,
+    EXIT_INCONCLUSIVE,
+    EXIT_NO_SUCCESS,
+    EXIT_OK,
+    EXIT_THRESHOLD,
+    Reason,
+)
+from confman_tui.features.capacity.objective import was_denied, with_machine_of
 from confman_tui.features.capacity.statements import NoRateSustained, SearchThrottled
-from confman_tui.features.capacity.trials import Capacity
-from confman_tui.findings.finding import Finding
+from confman_tui.features.capacity.trials import Capacity, TrialOutcome
+from confman_tui.findings.finding import Finding, FindingStatus
+from confman_tui.results.client_findings import RequestsDenied, client_findings
 from confman_tui.results.formatting import to_json
 from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
 from confman_tui.results.model import ScenarioResult
@@ -91,13 +99,26 @@ class CapacitySearch(RunSeries):
         return {"capacity_rps": capacity.rps, "capacity": details}
 
 
+def _denial_that_ended(series: RunSeries, capacity: Capacity) -> Finding | None:
+    """Return the last trial's finding on its denied requests as a failure, if the search has ended for that."""
+    if not (series.results and capacity.trials and capacity.trials[-1].outcome is TrialOutcome.VOID):
+        return None
+    last = series.results[-1]
+    if not was_denied(last):
+        return None
+    denial = next(finding for finding in client_findings([last.outcome]) if finding.kind == RequestsDenied.kind)
+    return replace(denial, status=FindingStatus.FAILED, exit_code=EXIT_NO_SUCCESS)
+
+
 def _capacity_findings(series: RunSeries, capacity: Capacity) -> Iterator[Finding]:
     for text in capacity.unmet:
         yield Finding.of_reason(EXIT_THRESHOLD, Reason.THRESHOLD_FAILED, text)
     if any(run.outcome.failures_by_cause.get(Cause.THROTTLED) for run in series.results):
         yield Finding.of_statement(EXIT_OK, SearchThrottled())
 
-    if capacity.rps is None:
+    if (denial := _denial_that_ended(series, capacity)) is not None:
+        yield denial
+    elif capacity.rps is None:
         # No rate was sustained. The cluster is not to blame if the load generator was the limit, or the search stopped.
         was_cut_off = capacity.generator_bound or series.stopped_early
         lowest = capacity.lowest_failed_trial

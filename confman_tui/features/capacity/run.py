@@ -13,7 +13,7 @@ from confman_tui.clients.leader_requests import StoppedError, unless_stopped
 from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.errors import EXIT_DATA_LOSS, EXIT_WORKER_FAILED, Bottleneck, ConfmanTuiError, Reason
 from confman_tui.features.capacity.next_rate import next_rate
-from confman_tui.features.capacity.objective import CapacityObjective
+from confman_tui.features.capacity.objective import CapacityObjective, was_denied
 from confman_tui.features.capacity.result import CapacitySearch
 from confman_tui.features.capacity.trials import (
     MAX_TRIALS,
@@ -278,6 +278,7 @@ def _reason_to_end_search(result: ScenarioResult, capacity: Capacity) -> str:
     A failed threshold is how the search finds the limit, so it ends nothing, even if it has aborted the trial. The
     search ends in these cases:
 
+    - The trial's requests were denied.
     - Data was lost, a worker failed, or something other than a threshold cut the trial short.
     - `MAX_TRIALS_WITH_ELECTION` trials have had an election.
     - A threshold is inconclusive or has no data, so that the trial can't be checked against it.
@@ -286,6 +287,8 @@ def _reason_to_end_search(result: ScenarioResult, capacity: Capacity) -> str:
     only this trial. And failed requests explain missing data: if all writes time out at 800 per second, there is no
     p99, but that rate has simply failed.
     """
+    if was_denied(result):
+        return "the search ended, because its requests were denied"
     for reason in verdict_of(result).reasons:
         is_undecided = reason.code and reason.word == Reason.THRESHOLD_INCONCLUSIVE and not result.load_standstills
         if is_undecided or reason.code in (EXIT_DATA_LOSS, EXIT_WORKER_FAILED):

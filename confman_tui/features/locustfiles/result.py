@@ -1,11 +1,11 @@
 """The finding on a locustfile: whether Locust would call its run a success."""
 
-from collections import Counter
 from collections.abc import Sequence
 from dataclasses import replace
 from enum import StrEnum, auto
 
-from confman_tui.checks.failed_requests import FailedRequests
+from confman_tui.checks.failed_requests import count_of, error_texts_of
+from confman_tui.clients.failure_log import FailedRequests
 from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.errors import EXIT_NO_SUCCESS, Reason
 from confman_tui.core.text.numbers import counted
@@ -74,8 +74,8 @@ def locustfile_finding(
 ) -> Finding:
     """Return the finding on the locustfile, which follows Locust's exit code.
 
-    ``failures`` are the requests that failed outside any fault or election. ``excused`` means that Locust's exit code
-    is no problem by itself: all failed requests fell into faults or elections, or a threshold decides about them.
+    ``failures`` are the requests that failed without an excuse. ``excused`` means that Locust's exit code is no problem
+    by itself: all failed requests have an excuse, or a threshold decides about them.
     """
     cause, problem, detail = _locustfile_problem(outcome, failures, excused=excused)
     is_only_warning = outcome.errors_accepted or not problem
@@ -123,18 +123,11 @@ def _locustfile_problem(
         return LocustfileProblem.EXCEPTION, brief, outcome.task_errors[0].message
     if outcome.locustfile_exit_code:
         return LocustfileProblem.OWN_EXIT_CODE, f"the locustfile set exit code {outcome.locustfile_exit_code}", ""
-    failed_requests = sum(group.count for group in failures)
+    failed_requests = count_of(failures)
     if outcome.locust_exit_code and failed_requests:
         brief = f"{counted(failed_requests, 'failed request')} in the locustfile"
-        detail = f"{_most_common_error(failures)} (outside any fault or election)"
+        detail = f"{error_texts_of(failures)[0]} (no fault or election explains it)"
         return LocustfileProblem.FAILED_REQUESTS, brief, detail
     if outcome.locust_exit_code and not excused:
         return LocustfileProblem.LOCUST_EXIT_CODE, f"Locust ended with exit code {outcome.locust_exit_code}", ""
     return None, "", ""
-
-
-def _most_common_error(failures: Sequence[FailedRequests]) -> str:
-    counts: Counter[str] = Counter()
-    for group in failures:
-        counts += Counter(group.error_texts)
-    return max(counts, key=lambda text: counts[text], default="no reason given")

@@ -12,10 +12,12 @@ from math import inf
 from typing import Any, Protocol
 
 from confman_tui.clients.failure_causes import LOCAL_CAUSES, NOT_THE_CLUSTERS_CAUSES, TIMEOUT_CAUSES, Cause, ServerReply
+from confman_tui.clients.failure_log import FailedRequests, FailureLog
 from confman_tui.core.clock import Clock, now
 from confman_tui.core.silence import STALL_THRESHOLD_S
 from confman_tui.load.metrics.load_end import LoadEnd
 from confman_tui.load.metrics.second_counts import (
+    MAX_FAILURE_GROUPS,
     MAX_NUMBER,
     MAX_SLICES,
     SLICE_MS,
@@ -89,6 +91,7 @@ class Recorder:
         """The latencies in µs of the successful requests that their slice does not count yet."""
         self._latencies = defaultdict[_Group, Counter[int]](Counter)
         """How many of this second's successes took each number of µs, without those that are still in `_recent`."""
+        self._failure_log = FailureLog(MAX_FAILURE_GROUPS)
         self._replies = ReplyCollector()
         self._client_errors = ReplyCollector()
         self._reads_ok = 0
@@ -195,6 +198,10 @@ class Recorder:
         # In the whole second.
         second.longest_failure_s = max(second.longest_failure_s, took_us / 1e6)
         add_counts(second.failures, {(kind, failure.cause, failure.text): 1})
+        sent_at = at - took_us / 1e6
+        self._failure_log.add(
+            FailedRequests(kind, failure.cause, failure.text, node, failure.node or node, sent_at, at)
+        )
         if failure.local_limit is not None:
             add_counts(second.unsent, {failure.local_limit: 1})
         if kind in READ_KINDS and failure.cause not in _CAUSES_UNRELATED_TO_ELECTIONS:
@@ -309,6 +316,8 @@ class Recorder:
         self._slice_ends = 0.0  # the next request begins a slice of the new second
         if len(second.slices) > MAX_SLICES:  # this process was blocked, and a master would refuse so many
             second.slices = []
+        second.failed_requests = tuple(self._failure_log)
+        self._failure_log = FailureLog(MAX_FAILURE_GROUPS)
         second.server_replies = self._replies.replies
         self._replies = ReplyCollector()
         second.client_errors = self._client_errors.replies

@@ -9,6 +9,7 @@ from typing import Annotated
 from msgspec import Meta, Struct, structs
 
 from confman_tui.clients.failure_causes import Cause, ServerReply
+from confman_tui.clients.failure_log import FailedRequests
 from confman_tui.core.machine.local_limits import LocalLimit
 from confman_tui.settings.values import MAX_RATE, MAX_USERS
 from confman_tui.settings.workload import OperationKind
@@ -21,6 +22,8 @@ NO_NODE = "(no node)"
 MAX_TEXT_LENGTH = 300
 MAX_SLICES = 100
 """A second has ten or eleven slices, and more only if its process was blocked."""
+MAX_FAILURE_GROUPS = 500
+"""The limit of one process's `FailureLog` for a second, so that its report fits into a message."""
 MAX_NUMBER = 10**9
 SLICE_MS = 100
 TIMED_ARRIVALS_MS = 60_000
@@ -170,6 +173,8 @@ class SecondCounts(Struct, forbid_unknown_fields=True):
     """Whether this second was merged without the report of a worker that has users."""
     of_warmup: SecondCounts | None = None
     """The warm-up's requests that ended in this second, if any. No other field counts them."""
+    failed_requests: Annotated[tuple[FailedRequests, ...], Meta(max_length=10 * MAX_FAILURE_GROUPS)] = ()
+    """When and where the requests in ``failures`` were open."""
 
     @classmethod
     def merged(cls, parts: Iterable[SecondCounts]) -> SecondCounts:
@@ -196,6 +201,7 @@ class SecondCounts(Struct, forbid_unknown_fields=True):
             for name in ("oldest_in_flight_s", "engine_cpu", "hub_lag_s", "schedule_lag_s", "client_stall_s"):
                 setattr(whole, name, max(getattr(whole, name), getattr(part, name)))
             whole.longest_failure_s = max(whole.longest_failure_s, part.longest_failure_s)
+            whole.failed_requests += part.failed_requests
             whole.server_replies += part.server_replies
             whole.client_errors += part.client_errors
             whole.stalled += part.stalled
@@ -234,6 +240,10 @@ class SecondCounts(Struct, forbid_unknown_fields=True):
         self.start += offset_s
         self.end += offset_s
         self.standstills = [(start + offset_s, end + offset_s) for start, end in self.standstills]
+        self.failed_requests = tuple(
+            structs.replace(failed, since=failed.since + offset_s, until=failed.until + offset_s)
+            for failed in self.failed_requests
+        )
         self.server_replies = _shift_replies(self.server_replies, offset_s)
         self.client_errors = _shift_replies(self.client_errors, offset_s)
         if self.stopped_at is not None:

@@ -1,7 +1,6 @@
 """Computes the metrics of one second from its counts."""
 
 from collections.abc import Mapping
-from dataclasses import replace
 
 from confman_tui.clients.failure_causes import Cause
 from confman_tui.core.percentiles import PercentileFields, histogram_percentiles
@@ -15,7 +14,7 @@ from confman_tui.load.metrics.second_counts import (
 )
 from confman_tui.load.metrics.slices import slices_of
 from confman_tui.measurement.sample import NodeSample, OperationSample, SecondSample, merged_latencies
-from confman_tui.settings.workload import READ_KINDS, WRITE_KINDS, OperationKind
+from confman_tui.settings.workload import READ_KINDS, WRITE_KINDS
 
 
 def sample_of(second: SecondCounts, *, is_warmup: bool) -> SecondSample:
@@ -25,9 +24,6 @@ def sample_of(second: SecondCounts, *, is_warmup: bool) -> SecondSample:
     # with one kind of operation, its percentiles are those of the second
     known = OperationSample.percentiles_named(percentiles.get) if len(sent) == 1 else None
     operations = {kind: _operation_sample(counts, known) for kind, counts in sent.items()}
-    for kind, part in operations.items():
-        if part.failed:
-            operations[kind] = _with_failures(part, kind, second)
     reads = [part for kind, part in operations.items() if kind in READ_KINDS]
     writes = [part for kind, part in operations.items() if kind in WRITE_KINDS]
     uncorrected = histogram_percentiles(second.uncorrected, (50, 99, 100)) if second.uncorrected else [None] * 3
@@ -80,6 +76,7 @@ def sample_of(second: SecondCounts, *, is_warmup: bool) -> SecondSample:
         standstills=tuple(second.standstills),
         lacks_worker=second.lacks_worker,
         stalled_count=len(set(second.stalled)),
+        failed_requests=second.failed_requests,
     )
 
 
@@ -89,15 +86,6 @@ def _operation_sample(counts: OperationCounts, known: PercentileFields | None) -
     return OperationSample(
         counts.ok, counts.failed, counts.latencies, counts.ok_after_window, counts.timeouts, **percentiles
     )
-
-
-def _with_failures(part: OperationSample, kind: OperationKind, second: SecondCounts) -> OperationSample:
-    """Return one operation's sample with why, and on which nodes, its requests failed."""
-    by_cause, _texts = failures_by_cause_and_text(
-        {key: count for key, count in second.failures.items() if key[0] is kind}
-    )
-    by_node = {node: sent[kind].failed for node, sent in second.by_node.items() if kind in sent}
-    return replace(part, failed_by_cause=by_cause, failed_by_node=by_node)
 
 
 def _node_samples(second: SecondCounts, of_all_nodes: PercentileFields) -> dict[str, NodeSample]:

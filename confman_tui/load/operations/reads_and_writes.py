@@ -48,12 +48,16 @@ def compared_seeded_bytes(plan: RunPlan) -> int:
 class SeededRead:
     """A system's `Read` of a seeded key, as a `PreparedRequest`. Users implement `Read`, so its names are fixed."""
 
-    __slots__ = ("accept_body", "read", "request")
+    __slots__ = ("accept_body", "key", "read", "request")
 
-    def __init__(self, read: Read) -> None:
+    def __init__(self, read: Read, key: tuple[str, str]) -> None:
         self.read = read
+        self.key = key
         self.request = read.request
         self.accept_body = read.is_in
+
+    def wanted_keys(self) -> list[tuple[str, str]]:
+        return [self.key]
 
 
 def seeded_key_reads(plan: RunPlan) -> tuple[SeededRead, ...]:
@@ -67,7 +71,7 @@ def seeded_key_reads(plan: RunPlan) -> tuple[SeededRead, ...]:
         )
         for namespace, key in plan.keys
     )
-    return tuple(map(SeededRead, reads))
+    return tuple(map(SeededRead, reads, plan.keys, strict=True))
 
 
 def new_key_token(keys: Iterable[tuple[str, str]]) -> str:

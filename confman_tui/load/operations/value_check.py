@@ -28,7 +28,7 @@ from confman_tui.load.transport.failures import RequestFailure
 from confman_tui.measurement.plan import RunPlan
 from confman_tui.settings.workload import OperationKind
 from confman_tui.systems.cas import MALFORMED
-from confman_tui.systems.interface import Entry, Read
+from confman_tui.systems.interface import Entry
 from confman_tui.systems.plugins.guard import PluginCallError
 from confman_tui.workloads.data.seeded_values import seeded_sizes, seeded_value
 
@@ -43,8 +43,7 @@ _MAX_REMEMBERED_VALUES = 200_000
 class ValueCheck:
     """Checks the values in the responses of one load process, and logs those that it can't accept to ``sink``."""
 
-    def __init__(self, plan: RunPlan, tier_reads: Sequence[SeededRead], sink: OperationSink) -> None:
-        """``tier_reads`` are the prepared requests that the users send to read ``plan.keys``, in the same order."""
+    def __init__(self, plan: RunPlan, sink: OperationSink) -> None:
         self._sink = sink
         self._checks_all = plan.check_values == "all"
         self._next_sample_at = 0.0
@@ -55,13 +54,8 @@ class ValueCheck:
         self._workload_sizes = seeded_sizes(keys.count, self._size_weights) if keys is not None else []
         """The size of each seeded value in the key space, by the key's number."""
         self._tier_value_bytes = plan.seeded_bytes
-        self._tier_reads: dict[int, tuple[Read, tuple[str, str]]] = {}
-        """Each read of the tier with its (namespace, key), by the prepared request's `id`: a `Read` hides its key."""
-        if keys is None and plan.seeded_bytes and OperationKind.GET in plan.workload.mix:
-            self._tier_reads = {
-                id(prepared): (prepared.read, key) for prepared, key in zip(tier_reads, plan.keys, strict=True)
-            }
-        self.samples_successes = not (self._tier_reads and compared_seeded_bytes(plan) >= plan.seeded_bytes)
+        self._reads_tier = keys is None and plan.seeded_bytes > 0 and OperationKind.GET in plan.workload.mix
+        self.samples_successes = not (self._reads_tier and compared_seeded_bytes(plan) >= plan.seeded_bytes)
         """Whether successful responses need a check. They don't if each read of the tier already compares its whole
         value with the seeded value, and fails if they differ. With much data, a read compares only a prefix."""
 
@@ -100,10 +94,9 @@ class ValueCheck:
     def _values_in(self, prepared: PreparedRequest, body: bytes) -> Sequence[Entry]:
         """Return the keys and values in a response. A request in the key space extracts them with its own ``values_in``
         method. A request without that method, such as a put, returns no values."""
-        if (tier_read := self._tier_reads.get(id(prepared))) is not None:
-            read, key = tier_read
-            value = read.value(body)
-            return [] if value is None else [Entry(*key, value)]
+        if isinstance(prepared, SeededRead):
+            value = prepared.read.value(body) if self._reads_tier else None
+            return [] if value is None else [Entry(*prepared.key, value)]
         values_in = getattr(prepared, "values_in", None)
         return [] if values_in is None else values_in(body)
 

@@ -43,7 +43,7 @@ class ErrorReply(NamedTuple):
 class RequestFailure(Exception):
     """A failed request, as passed to Locust's statistics, which show its ``repr`` in the table of failures."""
 
-    __slots__ = ("cause", "did_not_happen", "local_limit", "node", "rejected", "reply", "text")
+    __slots__ = ("cause", "did_not_happen", "is_missing_key", "local_limit", "node", "rejected", "reply", "text")
 
     def __init__(self, cause: Cause, detail: str = "", *, did_not_happen: bool = False, rejected: bool = False) -> None:
         super().__init__(cause, detail)
@@ -58,6 +58,8 @@ class RequestFailure(Exception):
         """True when the failure says nothing about availability: the request was invalid or throttled, say."""
         self.local_limit: LocalLimit | None = None
         """The resource that this machine ran out of, such as ports; None unless the cause is in `LOCAL_CAUSES`."""
+        self.is_missing_key = False
+        """True when the server's error says that the key does not exist."""
         self.reply: ErrorReply | None = None
         self.node = ""
         """The node of the last attempt, which after a redirect is its target; empty if that is not known."""
@@ -98,9 +100,11 @@ def failure_from_response(status: int, outcome: ResponseOutcome, node: str, *, g
     detail = f"{status} from {node}: {text}" if text else f"{status} from {node}"
     if outcome.refusal is not None:
         return RequestFailure(Cause(outcome.refusal), detail, did_not_happen=not_done)
-    return RequestFailure(
+    failure = RequestFailure(
         Cause.ERROR_STATUS, detail, did_not_happen=not_done, rejected=not_done and meaning is Meaning.REJECTED
     )
+    failure.is_missing_key = meaning is Meaning.MISSING
+    return failure
 
 
 def _failure_from_grpc_error(error: GrpcError) -> RequestFailure:

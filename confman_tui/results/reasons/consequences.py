@@ -1,7 +1,8 @@
 """Tells which findings of a run or drill only follow from another one, so that the cause is shown once.
 
 Here are four such causes: nodes that crashed, a restart of the whole cluster, a cluster that did not start again after
-a power cut, and a locustfile that quit. `node_causes` has the rules on one node's trouble, and on an election.
+a power cut, and a locustfile that quit. The warnings of denied and of hung requests follow from the failure that counts
+the same requests. `node_causes` has the rules on one node's trouble, and on an election.
 
 A finding consists of typed *statements*. ``SomeStatement.read`` returns a statement as that class, or None if it is of
 another kind. A finding's ``brief`` is its short label.
@@ -11,6 +12,7 @@ from collections.abc import Sequence
 
 from confman_tui.checks.crashes import NodeCrashed
 from confman_tui.checks.end_state import NodeDown, NodeOutOfService
+from confman_tui.checks.failed_requests import TooManyFailures
 from confman_tui.checks.observed import ClusterNotObserved
 from confman_tui.checks.restarts import ClusterWasRestarted
 from confman_tui.core.errors import Reason
@@ -19,9 +21,11 @@ from confman_tui.core.silence import MIN_UNOBSERVED_S
 from confman_tui.faults.control import CrashPhase
 from confman_tui.faults.statements import DownAgain, NotRecovered
 from confman_tui.findings.finding import Finding
+from confman_tui.results.client_findings import RequestsDenied
 from confman_tui.results.reasons.node_causes import node_or_election_behind
-from confman_tui.results.reasons.of_requests import NoSuccess
+from confman_tui.results.reasons.of_requests import NoSuccess, RequestsHung
 from confman_tui.results.reasons.of_runs import FileEndedRun, NodeLost, NothingMeasured, StoppedEarly
+from confman_tui.results.waiting_users import AllUsersWaited
 
 _OF_A_LOST_QUORUM = frozenset(
     {
@@ -40,6 +44,7 @@ _OF_A_LOST_QUORUM = frozenset(
         Reason.NOT_STEADY,
         Reason.NEVER_SENT,
         Reason.REQUESTS_HUNG,
+        Reason.NO_RESPONSES,
     }
 )
 """What follows when most nodes are gone. A lost write or a failed threshold is never among these."""
@@ -72,10 +77,19 @@ def cause_of(finding: Finding, findings: Sequence[Finding]) -> Finding | None:
         return restart
     if finding.kind in (StoppedEarly.kind, NothingMeasured.kind):
         return next((other for other in findings if any(map(FileEndedRun.read, other.statements))), None)
+    if finding.kind == RequestsDenied.kind:
+        return next((other for other in findings if _has_failed_by_denials(other)), None)
+    waited = next((other for other in findings if other.kind == AllUsersWaited.kind), None)
+    if waited is not None and finding.kind == RequestsHung.kind:
+        return waited
     power_cut = next((other for other in findings if other.brief == Reason.NOT_RESTARTED), None)
     if power_cut is not None and finding is not power_cut and finding.brief in _OF_A_LOST_QUORUM:
         return power_cut
     return node_or_election_behind(finding, findings)
+
+
+def _has_failed_by_denials(finding: Finding) -> bool:
+    return any(too_many.were_denied for too_many in filter(None, map(TooManyFailures.read, finding.statements)))
 
 
 def _is_unobserved_time_of_restart(finding: Finding, restart: Finding) -> bool:

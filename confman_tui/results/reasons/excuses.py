@@ -18,7 +18,9 @@ from confman_tui.results.findings import findings_of
 from confman_tui.results.model import ScenarioResult, ThresholdState
 from confman_tui.results.parent import ParentResult
 from confman_tui.results.reasons.of_runs import NothingMeasured
+from confman_tui.results.reasons.own_findings import run_findings
 from confman_tui.results.tree import AnyResult
+from confman_tui.results.waiting_users import AllUsersWaited
 
 OVERLOAD_CODES = (EXIT_THRESHOLD, EXIT_NO_SUCCESS, EXIT_GENERATOR_BOUND)
 """The exit codes of a run whose request rate was too high."""
@@ -73,6 +75,12 @@ def _is_unknown_beside_a_failed_threshold(parent: object, part: object, finding:
     return any(threshold.state is ThresholdState.FAILED for threshold in parent.thresholds)
 
 
+def _is_unmeasured_beside_a_failure(parent: object, part: object, finding: Finding) -> bool:
+    if not (isinstance(parent, ScenarioResult) and finding.kind == AllUsersWaited.kind):
+        return False
+    return any(found.exit_code not in (EXIT_OK, EXIT_INCONCLUSIVE) for found in run_findings(parent))
+
+
 class Excuse(NamedTuple):
     why: str
     applies: Callable[[object, object, Finding], bool]
@@ -94,6 +102,7 @@ EXCUSES = (
     Excuse("a failed restart is why nothing was read back", _is_unknown_after_a_failed_restart, leaves_warning=True),
     Excuse("a store that makes no progress can't be read back", _is_unknown_without_progress, leaves_warning=True),
     Excuse("a failed threshold decides, also in a trial", _is_unknown_beside_a_failed_threshold, leaves_warning=True),
+    Excuse("a failure decides, although nothing was measured", _is_unmeasured_beside_a_failure, leaves_warning=True),
 )
 
 

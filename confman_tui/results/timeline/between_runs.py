@@ -10,10 +10,10 @@ from operator import itemgetter
 
 from msgspec import structs
 
-from confman_tui.checks.failed_requests import Period
 from confman_tui.clients.shown_names import NodeNames
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.restarts.model import restart_text
+from confman_tui.core.periods import Period
 from confman_tui.core.text.numbers import counted, in_brackets
 from confman_tui.elections.election import Election
 from confman_tui.findings.advice import Advice

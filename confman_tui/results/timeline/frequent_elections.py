@@ -6,7 +6,6 @@ from math import ceil
 
 from msgspec import structs
 
-from confman_tui.checks.failed_requests import AFTERMATH_S
 from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.periods import Period
 from confman_tui.elections.diagnosis.causes import DiagnosedCause
@@ -16,6 +15,7 @@ from confman_tui.elections.text.of_traits import trait_text
 from confman_tui.findings.advice import Advice
 from confman_tui.findings.finding import Finding, FindingStatus
 from confman_tui.findings.statement import Statement
+from confman_tui.results.timeline.excused_failures import AFTERMATH_S
 
 CHECK = "frequent elections"
 WINDOW_S = 300.0

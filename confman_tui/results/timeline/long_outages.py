@@ -7,9 +7,9 @@ because it has a warning of its own.
 from collections.abc import Iterable, Sequence
 from math import inf
 
-from confman_tui.checks.failed_requests import Period
 from confman_tui.clients.shown_names import NodeNames
 from confman_tui.core.errors import Reason
+from confman_tui.core.periods import Period
 from confman_tui.core.text.numbers import in_brackets
 from confman_tui.findings.advice import Advice
 from confman_tui.findings.finding import Finding, FindingStatus

@@ -12,9 +12,10 @@ from math import inf
 from typing import NamedTuple
 
 from confman_tui.checks.end_state import NodeOutOfService
-from confman_tui.checks.failed_requests import Period, election_periods
 from confman_tui.cluster.states import FAILED_STATES, NodeState
+from confman_tui.core.periods import Period
 from confman_tui.core.silence import DOWN_AFTER_SILENCE_S
+from confman_tui.elections.periods import election_periods
 from confman_tui.results.disruptions import NodeTime
 from confman_tui.results.timeline.run_timeline import RunTimeline, elected_at
 

@@ -31,6 +31,7 @@ from confman_tui.cluster.injected_fault import SAME_ONSET_S, Fault
 from confman_tui.cluster.unobserved import Unobserved
 from confman_tui.elections.diagnosis.causes import of_fault
 from confman_tui.elections.election import Election
+from confman_tui.elections.periods import last_step_at
 from confman_tui.elections.record.downtime import DIAGNOSED_DOWNTIME_S, election_behind
 from confman_tui.elections.record.times import times_of
 from confman_tui.faults.node_recovery import NodeRecovery
@@ -160,6 +161,14 @@ class RunTimeline:
             return None
         has_ended = any(known.origin >= election.origin for known in self.elections)
         return None if has_ended or election.new_leader is not None else election
+
+    @property
+    def elections_with_unfinished(self) -> list[Election]:
+        """The `elections`, and one that is not measured yet as far as it has come."""
+        latest = self._last_advanced
+        if latest is None or any(last_step_at(known) >= latest.origin for known in self.elections):
+            return self.elections
+        return [*self.elections, latest]
 
     def _add_recovery(self, recovery: NodeRecovery) -> None:
         others = [known for known in self.recoveries if (known.node, known.at) != (recovery.node, recovery.at)]

@@ -9,7 +9,6 @@ from confman_tui.checks.end_state import (
     member_problems,
     with_beginnings,
 )
-from confman_tui.checks.failed_requests import AFTERMATH_S
 from confman_tui.checks.observed import unobserved_finding
 from confman_tui.checks.restarts import restarts_finding
 from confman_tui.checks.run_history import RunHistory
@@ -19,10 +18,11 @@ from confman_tui.faults.report import late_recoveries_finding, with_unproven_rec
 from confman_tui.findings.finding import Finding
 from confman_tui.findings.statement import Statement
 from confman_tui.results.disruptions import Outage
+from confman_tui.results.timeline.excused_failures import AFTERMATH_S
 from confman_tui.results.timeline.long_outages import long_outage_finding
 from confman_tui.results.timeline.node_times import unexplained_absences
 from confman_tui.session.cluster_access.connection import ClusterConnection
-from confman_tui.session.running.failure_rule import finding_on_failed_requests
+from confman_tui.session.running.failure_rule import finding_on_failed_requests, finding_on_waiting_users
 from confman_tui.session.running.resumption import with_end_of_last_outage
 from confman_tui.session.saving.run_result import recoveries_of
 from confman_tui.session.saving.scenario_run import ScenarioRun
@@ -56,6 +56,7 @@ def findings_on_cluster(run: ScenarioRun, history: RunHistory, members: list[Sta
         _observation_finding(run.cluster, run, history),
         _long_outage_finding(run, history.ended, run.cluster.monitor.facts.usual_election_s),
         finding_on_failed_requests(run, run.outcome),
+        finding_on_waiting_users(run, run.outcome),
         restarts_finding(run.timeline.watched.restarts),
     )
     findings.extend(filter(None, of_load))

@@ -3,6 +3,7 @@
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, replace
 
+from confman_tui.checks.reads.finding import read_promise
 from confman_tui.clients.bounds import transfer_time_s
 from confman_tui.clients.tls import TlsOptions
 from confman_tui.feature import features
@@ -125,6 +126,9 @@ def plan_for(session: Session, scenario: Scenario, step: SeriesStep | None = Non
         "routing": _routing(settings, scenario),
         "reads": _read_routing(session),
     }
+    access = replace(session.cluster.found.access_for(scenario.workload), account=session.cluster.client.account)
+    check_values = value_check_mode(session, scenario.workload)
+    are_reads_linearizable, _ = read_promise(session.cluster.system.facts, access.consistency)
     plan = RunPlan(
         **parameters,
         scenario=scenario.name,
@@ -133,13 +137,15 @@ def plan_for(session: Session, scenario: Scenario, step: SeriesStep | None = Non
         namespaces=dataset.namespaces,
         keys=dataset.keys,
         api_key=session.cluster.api_key,
-        access=replace(session.cluster.found.access_for(scenario.workload), account=session.cluster.client.account),
+        access=access,
         workers=max(settings.workers + settings.expect_workers, load_source_of(scenario.workload).min_workers),
         request_timeout_s=timeout_s,
         full_history=settings.full_history,
         seeded_bytes=dataset.seeded_value_bytes,
         tls=TlsOptions.of(settings),
-        check_values=value_check_mode(session, scenario.workload),
+        check_values=check_values,
+        checks_keys=settings.check_values != "off",
+        checks_missed_keys=check_values != "off" and bool(are_reads_linearizable),
     )
     if rate is None or settings.users:
         return plan

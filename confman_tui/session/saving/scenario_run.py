@@ -12,7 +12,6 @@ from dataclasses import replace
 from functools import partial
 from math import inf
 
-from confman_tui.checks.failed_requests import Period, election_periods
 from confman_tui.checks.observed import ProcessGaps
 from confman_tui.checks.progress.tracker import ProgressTracker
 from confman_tui.checks.reads.analysis import ReadsVerdict
@@ -24,6 +23,7 @@ from confman_tui.cluster.unobserved import Blindness, Unobserved
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import Reason
 from confman_tui.core.event_loop import start_task, threadsafe
+from confman_tui.core.periods import Period
 from confman_tui.core.silence import MIN_UNOBSERVED_S
 from confman_tui.findings.finding import Finding
 from confman_tui.load.engine import Engine
@@ -36,12 +36,13 @@ from confman_tui.results.snapshots import SnapshotLog
 from confman_tui.results.standstills import with_observed_stall
 from confman_tui.results.statistics.trend import TrendDetector
 from confman_tui.results.thresholds.grammar import Threshold
+from confman_tui.results.timeline.excused_failures import Excuses
 from confman_tui.results.timeline.incident_text import fault_text, rate_change_text, user_change_text
 from confman_tui.results.timeline.run_timeline import RunTimeline
+from confman_tui.results.waiting_users import WaitingUsers
 from confman_tui.results.warmth import Warmth
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.events import (
-    ElectionAdvanced,
     Event,
     FaultCaused,
     Level,
@@ -156,13 +157,13 @@ class ScenarioRun:
         self.nodes = RunNodes(clock(), NodeNames(cluster.monitor.health.tracker.chosen_names))
         self.snapshots = SnapshotLog()
         self.activity = RunActivity(cluster.monitor.metrics)
-        self._open_election_origin: float | None = None
 
         # how the load goes
         self.post_sample = threadsafe(self.record_sample)
         """Hands a second's sample to the session's loop. Called on the engine's thread; returns at once."""
         self.load = RunLoad(plan, engine, emit, clock)
-        self.failures = RunFailures(plan)
+        self.failures = RunFailures()
+        self.waiting = WaitingUsers()
         self.trend = TrendDetector()
         self.standstills = RunStandstills(plan, cluster.monitor.recorder.stream.record, emit)
         has_remote_workers = bool(settings.expect_workers)
@@ -226,8 +227,6 @@ class ScenarioRun:
             case FaultCaused(fault):
                 self.record_load_start()
                 self._next_row.add_mark(fault.at, fault_text(fault))
-            case ElectionAdvanced(election):
-                self._open_election_origin = election.origin
             case RateChanged(at=at, rate=rate):
                 self._next_row.add_mark(at, rate_change_text(rate))
             case UsersChanged(at=at, users=users):
@@ -285,6 +284,7 @@ class ScenarioRun:
         if not self._quota_guard.add_second(sample.writes_ok):
             self._stop_for_quota()
         self.failures.record(sample, disturbance)
+        self.waiting.record(sample, is_disturbed=disturbance is not None)
         for part in self.parts:
             part.record_sample(sample, disturbance)
         self._record_progress(sample)
@@ -330,9 +330,18 @@ class ScenarioRun:
         self._notify(Level.WARNING, f"{self.name} is stopped: {self.quota_stop_reason}")
         self._engine.stop_run()
 
-    def election_periods(self) -> list[Period]:
-        """Return the period of each of the run's elections, including one that is still open."""
-        return election_periods(self.timeline.elections, self._open_election_origin)
+    def excuses(self, load: Period) -> Excuses:
+        """Return what excuses the failed requests that were sent during ``load``."""
+        monitor = self._monitor
+        return Excuses(
+            self.faults.effective_cycles,
+            self.timeline.elections_with_unfinished,
+            self.timeline.roles,
+            monitor.membership,
+            monitor.health.tracker.balancers(monitor.membership),
+            load,
+            monitor.facts.usual_election_s,
+        )
 
     def _warn_of_connection_limit(self) -> None:
         """Warn of repeated resets: a node that dies resets connections once, but one at its limit keeps doing so."""

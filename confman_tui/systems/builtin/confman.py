@@ -20,6 +20,7 @@ from confman_tui.systems.interface import (
     Metrics,
     MetricSelector,
     Namespace,
+    OtherKeyError,
     ResponseOutcome,
     Status,
     StatusError,
@@ -281,9 +282,14 @@ class _ConfmanRead:
 
     def value(self, body: bytes) -> str | None:
         entry = _parse_entry(body, self._namespace, self._key)
-        if entry is None:
-            raise ValueError("another key, or none")
-        return str(entry["value"])
+        if entry is not None:
+            return str(entry["value"])
+        other = json_object_or_empty(body)
+        if not all(isinstance(other.get(field), str) for field in ("namespace", "key", "value")):
+            raise ValueError("no entry")
+        if (other["namespace"].lower(), other["key"].lower()) == (self._namespace.lower(), self._key.lower()):
+            raise ValueError("the same key to Confman, in another case")
+        raise OtherKeyError(other["value"])
 
 
 class _KeyCount:

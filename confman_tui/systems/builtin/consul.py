@@ -27,6 +27,7 @@ from confman_tui.systems.interface import (
     Metrics,
     MetricSelector,
     Namespace,
+    OtherKeyError,
     ResponseOutcome,
     Status,
     StatusError,
@@ -485,9 +486,10 @@ class _ConsulRead:
     def value(self, body: bytes) -> str | None:
         try:
             (entry,) = parse_json(body)
+            value = text_of(entry["Value"] or "")
             if entry["Key"] != self._key:
-                raise ValueError("another key")
-            return text_of(entry["Value"] or "")
+                raise OtherKeyError(value)
+            return value
         except (KeyError, TypeError) as error:
             raise ValueError("no key") from error
 

@@ -29,6 +29,7 @@ from confman_tui.systems.interface import (
     Metrics,
     MetricSelector,
     Namespace,
+    OtherKeyError,
     ResponseOutcome,
     Status,
     StatusError,
@@ -383,9 +384,12 @@ class _EtcdRead:
         found = response.get("kvs")
         if not found:
             return None
-        if not isinstance(found, list) or not isinstance(found[0], dict) or found[0].get("key") != self._key.decode():
-            raise ValueError("another key")
-        return text_of(found[0].get("value", ""))
+        if not (isinstance(found, list) and isinstance(found[0], dict) and isinstance(found[0].get("key"), str)):
+            raise ValueError("no key")
+        value = text_of(found[0].get("value", ""))
+        if found[0]["key"] != self._key.decode():
+            raise OtherKeyError(value)
+        return value
 
 
 class _PagedEntries:

@@ -53,6 +53,7 @@ class _User:
     async def send(self, node, prepared):
         """Return the request's failure, or None."""
         self.node = node
+        self.body = b""
         try:
             async with asyncio.timeout(self._context.plan.request_timeout_s):
                 await asyncio.sleep(REQUEST_S)
@@ -276,6 +277,8 @@ class _Run:
                 self._history.ended(prepared.as_operation(ended, user.node, failure, due, user.number))
             if context.value_check is not None:
                 context.value_check.on_response(prepared, user.body, failure, user.node, started, ended)
+            if context.key_check is not None and (failure is not None or context.key_check.needs_successes):
+                context.key_check.on_response(prepared, user.body, failure, user.node, started, ended)
             took_ms = (ended - started) * 1000
             self._recorder.on_request(LOCUST_ROWS[kind][0], took_ms, failure, late_us, node, began=due or started)
             if context.quota is not None and context.quota.end_request(due or started, ended):

@@ -25,7 +25,7 @@ from msgspec import structs
 from confman_tui.clients.failure_causes import REFUSAL_CAUSES, Cause
 from confman_tui.clients.node_names import short_names
 from confman_tui.core.clock import now
-from confman_tui.features.locustfiles.load.redirects import failed_at_redirect_target, followed_redirect
+from confman_tui.features.locustfiles.load.redirects import failed_at_redirect_target, redirect_target
 from confman_tui.load.locust_support.batched_stats import BatchedStats
 from confman_tui.load.metrics.load_end import LoadEnd
 from confman_tui.load.metrics.recorder import Recorder
@@ -125,8 +125,7 @@ class Meter:
         """Return the node of the user's latest HTTP request; None if it had none, or that went to no node."""
         base_url, url = map(str, self._destinations.get(user, ("", "")))
         absolute = url if url.startswith(("http://", "https://")) else base_url
-        origin = "/".join(absolute.split("/")[:3])  # scheme://host:port
-        return self._node_by_address.get(origin)
+        return self._node_by_address.get(_origin_of(absolute))
 
     def sanitize(self, text: object, max_length: int = 200) -> str:
         """Return text from the locustfile as one printable line of limited length, with secrets hidden."""
@@ -204,10 +203,13 @@ class Meter:
             response_time = _plain_number(response_time)
             response_length = int(_plain_number(response_length) or 0)
         took_ms = response_time if response_time is not None and 0 <= response_time < _MAX_LATENCY_MS else None
+        target = redirect_target(response)
         failure = None
         if exception:
             failure = self._classify_failure(exception, response, node, url)
-            node = self._first_node(failure, response, node)
+            if target:
+                failure.node = self._node_by_address.get(_origin_of(target), UNKNOWN_NODE)
+                node = self._first_node(response, node)
         at = now()
         self.last_request_at = at
         sent_at = at - (took_ms or 0.0) / 1000
@@ -215,8 +217,7 @@ class Meter:
         # The recorder gets every read as a GET and every write as a PUT; ``label`` keeps the file's type and name.
         kind = "GET" if is_read else "PUT"
         redirect_us = _plain_redirect_us(redirect_us)
-        is_redirected = followed_redirect(response)
-        self.recorder.on_request(kind, took_ms, failure, None, node, redirect_us, None, label, sent_at, is_redirected)
+        self.recorder.on_request(kind, took_ms, failure, None, node, redirect_us, None, label, sent_at, bool(target))
         self.unreported_stats.log_request(method, shown_name, took_ms, response_length)
         if failure is not None:
             self.unreported_stats.log_error(method, shown_name, failure.text)
@@ -233,13 +234,12 @@ class Meter:
         if failure.cause not in REFUSAL_CAUSES:  # neither throttled nor denied
             self.stalls.begin_think_time(number, at)  # the time until its next request is no part of its stall
 
-    def _first_node(self, failure: RequestFailure, response: Any, reported_node: str) -> str:
-        """Return the node that a failed request was sent to first, for which a redirected request counts. If Locust
-        has reported the redirect's target instead, note that as the failure's node."""
+    def _first_node(self, response: Any, reported_node: str) -> str:
+        """Return the node that a redirected and failed request was sent to first, and counts for. Locust may have
+        reported the redirect's target instead."""
         number = self.user_numbers.get(getcurrent())
         if number is None or not failed_at_redirect_target(response):
             return reported_node
-        failure.node = reported_node
         return self.node_in_flight(number) or reported_node
 
     def _system_reads(self, request_type: Any, path: Any, response: Any) -> bool:
@@ -345,6 +345,11 @@ class Meter:
         }
         stats.errors = {}
         return second, report
+
+
+def _origin_of(url: str) -> str:
+    """Return scheme://host:port."""
+    return "/".join(url.split("/")[:3])
 
 
 def _plain_number(value: Any) -> float | None:

@@ -1,4 +1,4 @@
-"""Tells from the response in Locust's request event whether its HTTP client followed a redirect.
+"""Tells from the response in Locust's request event whether its HTTP client followed a redirect, and where to.
 
 Both clients give a response a ``history``, but not in every case: neither does if the request then got no response,
 and ``FastHttpSession`` does not with an error status. Those requests count too, as they do in the built-in scenarios.
@@ -11,8 +11,9 @@ from locust.clients import HttpSession, ResponseContextManager
 from locust.contrib.fasthttp import ErrorResponse, FastResponse
 
 
-def followed_redirect(response: Any) -> bool:
-    """Return whether the request was sent again after a redirect; False if the response is of another client."""
+def redirect_target(response: Any) -> str:
+    """Return the URL to which the request was last sent again after a redirect; empty if it was not, or if the response
+    is of another client."""
     if isinstance(response, FastResponse):
         request = response.request
         if isinstance(response, ErrorResponse):
@@ -20,10 +21,10 @@ def followed_redirect(response: Any) -> bool:
             error = getattr(response.error, "original", None) or response.error
             request = getattr(error, "request", None)
         # geventhttpclient, like urllib, marks a request that a redirect has changed as unverifiable (RFC 2965).
-        return getattr(request, "unverifiable", False) is True
-    if isinstance(response, ResponseContextManager):
-        return bool(response.history) or failed_at_redirect_target(response)
-    return False
+        return str(request.url) if request is not None and getattr(request, "unverifiable", False) is True else ""
+    if isinstance(response, ResponseContextManager) and (response.history or failed_at_redirect_target(response)):
+        return str(response.request.url)
+    return ""
 
 
 def failed_at_redirect_target(response: Any) -> bool:

@@ -37,7 +37,7 @@ from confman_tui.load.workers.plan import WorkerShare
 from confman_tui.measurement.plan import RunPlan
 from confman_tui.settings.values import MAX_RATE, MAX_USERS
 
-PROTOCOL = 21
+PROTOCOL = 22
 """The protocol version; increase it whenever the form of a message changes."""
 
 MAX_WRITES_PER_REPORT = 2_000

@@ -20,6 +20,7 @@ from confman_tui.history.operation import Kind, Operation
 from confman_tui.load.metrics.second_counts import (
     MAX_REQUESTS_PER_SECOND,
     MAX_TEXT_LENGTH,
+    FailureKey,
     OperationCounts,
     SecondCounts,
     request_counts,
@@ -55,7 +56,12 @@ class WorkerReportChecker:
         self._share = share
         self._namespaces = frozenset(plan.namespaces)
         self._key_space = plan.key_space
-        self._checks_values = plan.check_values != "off"
+        self._logged_reads = {
+            Kind.VALUE_READ: plan.check_values != "off",
+            Kind.OTHER_KEY_READ: plan.checks_keys,
+            Kind.MISSED_READ: plan.checks_missed_keys,
+        }
+        self._read_namespaces = self._namespaces.union(namespace for namespace, _key in plan.keys)
         self._warmup_keys = frozenset(plan.warmup_keys)
         self._kinds = {Kind[kind.name] for kind in plan.workload.mix if kind in WRITE_KINDS}
         # With the token 00a1b, this matches key-00a1b2c3d4e5.
@@ -114,6 +120,7 @@ class WorkerReportChecker:
         _check_counts_add_up(counts)
         _check_slices(counts)
         _check_replies(counts, nodes)
+        _check_failed_requests(counts, nodes)
 
     def check_writes(
         self, message: WritesReported, run_started_at: float, received_at: float, nodes: Collection[str]
@@ -142,7 +149,7 @@ class WorkerReportChecker:
 
         - A put creates a new key, whose name must have this worker's token.
         - The warm-up overwrites `RunPlan.warmup_keys`, even if the workload itself has no overwrites.
-        - A `Kind.VALUE_READ` is no write, but arrives in the same message. It is a read in the workload's key space or,
+        - A read that needs a check is no write, but arrives in the same message. It is in the workload's key space or,
           if there is none, in one of the run's namespaces.
         - Any other write must be of a kind in the workload, and in the key space, which all workers share.
         """
@@ -151,8 +158,10 @@ class WorkerReportChecker:
         if write.kind is Kind.OVERWRITE and (write.namespace, write.key) in self._warmup_keys:
             return True
         keys = self._key_space
-        if write.kind is Kind.VALUE_READ and self._checks_values:
-            return write.namespace in self._namespaces if keys is None else keys.contains(write.namespace, write.key)
+        if self._logged_reads.get(write.kind):
+            if keys is None:
+                return write.namespace in self._read_namespaces
+            return keys.contains(write.namespace, write.key)
         return write.kind in self._kinds and keys is not None and keys.contains(write.namespace, write.key)
 
     def check_locust_stats(self, report: Stats, elapsed_s: float) -> None:
@@ -226,6 +235,21 @@ def _check_replies(counts: SecondCounts, nodes: Collection[str]) -> None:
             raise Implausible("a reply that no worker reports")
     if sum(reply.count for reply in replies) > sum(counts.failures.values()):
         raise Implausible("more replies than failures")
+
+
+def _check_failed_requests(counts: SecondCounts, nodes: Collection[str]) -> None:
+    counted = Counter[FailureKey]()
+    for failed in counts.failed_requests:
+        if not {failed.node, failed.last_node} <= {"", *nodes}:
+            raise Implausible("a failure on a node that is not the run's")
+        has_ended_then = counts.start - MAX_CLOCK_ERROR_S <= failed.until <= counts.end + MAX_CLOCK_ERROR_S
+        if not (has_ended_then and 0 <= failed.until - failed.since <= _MAX_RUN_S):
+            raise Implausible("a failure of another time")
+        if failed.count < 1:
+            raise Implausible("requests that do not add up")
+        counted[failed.kind, failed.cause, failed.text] += failed.count
+    if counted != counts.failures:
+        raise Implausible("requests that do not add up")
 
 
 def _has_plausible_limits(plan: RunPlan) -> bool:
