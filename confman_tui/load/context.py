@@ -115,7 +115,7 @@ class RunContext:
         self.reads = seeded_key_reads(plan)
         """One prepared read request for each seeded key."""
         self.value_check = None if history is None or plan.check_values == "off" else ValueCheck(plan, history)
-        self.key_check = KeyCheck(plan, history) if history is not None and plan.checks_keys else None
+        self.key_check = None if history is None else KeyCheck(plan, history)
         self.request_factories = request_factories(plan, self.reads, self.writes)
         self.next_request = weighted_mix(self.request_factories, plan.workload.mix)
         unknown = MAX_PAYLOAD if plan.keys and plan.write_share < 1 else 0

@@ -49,10 +49,8 @@ class RunPlan(RunParameters):
     routing: Routing = Routing.HEALTHY
     check_values: str = "off"
     """``--check-values``, or ``off`` if the run does not know every write to the keys that it reads."""
-    checks_keys: bool = False
-    """Whether a read that gets another key's entry is logged. That is wrong whoever has written the keys."""
     checks_missed_keys: bool = False
-    """Whether a read that misses a key is logged too: it is promised to be linearizable, and values are checked."""
+    """Whether a read that misses a key is logged: it is promised to be linearizable, and values are checked."""
     file_sets_users: bool = False
     """Whether a locustfile decides the number of users, by a load shape or by fixed counts."""
 

@@ -1,77 +1,65 @@
-"""Which failed requests a fault or an election explains, and how many others fail a run."""
-
-from math import inf
+"""How many failed requests without an excuse fail a run, and what is said of them."""
 
 import pytest
 
-from confman_tui.checks.failed_requests import (
-    FailedRequests,
-    NodeLeftDown,
-    election_periods,
-    failed_requests_finding,
-    unexplained_failures,
-    without_nodes_left_down,
-)
+from confman_tui.checks.failed_requests import failed_requests_finding
+from confman_tui.clients.failure_causes import Cause
 from confman_tui.settings.workload import OperationKind
 from confman_tui.wording.verdicts import saved_reason_of
-from tests.support.result_samples import election
+from tests.support.failures import failed
 
-
-@pytest.mark.parametrize(
-    ("since", "until", "explained"),
-    [(8.0, 9.0, False), (9.5, 10.5, True), (12.5, 13.5, True), (13.5, 14.5, False), (11.0, 19.0, True)],
-    ids=["before", "at the start", "just after", "long after", "sent during it"],
-)
-def test_a_disturbance_explains_only_the_requests_that_overlap_it(since, until, explained):
-    failures = [FailedRequests(since, until, 3)]
-    assert unexplained_failures(failures, [(10.0, 12.0)]) == ([] if explained else failures)
-
-
-def test_an_election_lasts_until_its_last_step_and_a_stall_is_none():
-    won = election(origin=10.0)
-    undecided = election(origin=20.0, new_leader=None, serving_s=None, agree_s=None, first_write_s=None)
-    stall = election(origin=30.0, new_leader=won.old_leader, term_after=won.term_before)
-    assert election_periods([won, undecided, stall]) == [(10.0, 11.6), (20.0, inf)]
-
-
-def test_an_election_that_is_still_open_explains_all_later_failures():
-    won = election(origin=10.0)
-    assert election_periods([won], last_begun_at=10.0) == [(10.0, 11.6)]
-    assert election_periods([won], last_begun_at=20.0) == [(10.0, 11.6), (20.0, inf)]
+GET, LIST, PUT, DELETE = OperationKind.GET, OperationKind.LIST, OperationKind.PUT, OperationKind.DELETE
 
 
 def test_the_warning_counts_the_failures_and_names_the_usual_error():
-    failures = [FailedRequests(0, 1, 60, {"500 from :1": 60}), FailedRequests(1, 2, 40, {"timeout": 40})]
-    reason = saved_reason_of(failed_requests_finding(failures, 205))
+    failures = [failed(0, 1, count=40, text="timeout"), failed(1, 2, count=60, text="500 from :1")]
+    reason = saved_reason_of(failed_requests_finding(failures, {PUT: 205}, ()))
     assert (reason.code, reason.word) == (0, "requests failed")
     assert reason.text == "100 of 205 requests failed outside any fault or election (most often 500 from :1)"
-    assert failed_requests_finding([], 205) is None
+    assert failed_requests_finding([], {PUT: 205}, [PUT]) is None
 
 
-GET, PUT, DELETE = OperationKind.GET, OperationKind.PUT, OperationKind.DELETE
+def test_failures_during_a_fault_are_not_said_to_be_outside_it():
+    finding = failed_requests_finding([failed(3, 4, count=9)], {PUT: 10}, [PUT], [(1.0, 8.0)])
+    assert saved_reason_of(finding).text == "9 of 10 writes failed beyond what a fault or election excuses (500)"
 
 
 @pytest.mark.parametrize(
-    ("failed", "sent", "group"),
+    ("counts", "sent", "said"),
     [
         pytest.param({PUT: 10}, {PUT: 100}, None, id="a tenth"),
-        pytest.param({PUT: 11}, {PUT: 100}, "writes", id="over a tenth"),
+        pytest.param({PUT: 11}, {PUT: 100}, "11 of 100 writes", id="over a tenth"),
         pytest.param({PUT: 4}, {PUT: 5}, None, id="fewer than five"),
-        pytest.param({PUT: 5}, {PUT: 6}, "writes", id="five"),
-        pytest.param({PUT: 20}, {GET: 10_000, PUT: 100}, "writes", id="many reads don't hide the writes"),
-        pytest.param({GET: 20}, {GET: 100, PUT: 10_000}, "reads", id="nor the other way round"),
-        pytest.param({GET: 20, PUT: 20}, {GET: 100, PUT: 100}, "requests", id="both"),
-        pytest.param({PUT: 3, DELETE: 3}, {PUT: 20, DELETE: 20}, "writes", id="all kinds of writes together"),
-        pytest.param({PUT: 90}, {GET: 100}, None, id="a threshold covers the writes"),
+        pytest.param({PUT: 5}, {PUT: 6}, "5 of 6 writes", id="five"),
+        pytest.param({GET: 20, PUT: 1}, {GET: 100, PUT: 10_000}, "20 of 100 reads", id="many writes hide no reads"),
+        pytest.param({LIST: 60}, {GET: 10_000, LIST: 60}, "60 of 60 list requests", id="many gets hide no lists"),
+        pytest.param({GET: 20, PUT: 20}, {GET: 100, PUT: 100}, "40 of 200 requests", id="all operations"),
+        pytest.param({GET: 5, PUT: 5}, {GET: 9, PUT: 9, DELETE: 9}, "10 of 18 get and put requests", id="two of three"),
+        pytest.param({PUT: 3, DELETE: 3}, {PUT: 20, DELETE: 20}, None, id="operations are not added up"),
     ],
 )
-def test_over_a_tenth_of_the_reads_or_of_the_writes_fails_a_run(failed, sent, group):
-    finding = failed_requests_finding([FailedRequests(0, 1, sum(failed.values()), by_kind=failed)], 20_000, sent)
-    assert (finding.exit_code, finding.statements[0].values.get("group")) == (1 if group else 0, group)
+def test_over_a_tenth_of_one_operation_fails_a_run(counts, sent, said):
+    failures = [failed(0, 1, kind=kind, count=count) for kind, count in counts.items()]
+    reason = saved_reason_of(failed_requests_finding(failures, sent, sent))
+    assert reason.code == (1 if said else 0)
+    assert reason.text.startswith(said or f"{sum(counts.values())} of {sum(sent.values())} requests")
 
 
-def test_a_node_that_we_left_down_excuses_only_its_own_later_requests():
-    by_node = {("a", GET): 7, ("b", GET): 3}
-    before, after = (FailedRequests(at, at + 1, 10, {}, {GET: 10}, by_node) for at in (0, 5))
-    remaining = without_nodes_left_down([before, after], [NodeLeftDown("a", 3.0)])
-    assert [(failed.count, failed.by_kind[GET]) for failed in remaining] == [(10, 10), (3, 3)]
+def test_an_operation_that_a_threshold_covers_does_not_fail_the_run():
+    assert failed_requests_finding([failed(0, 1, count=90)], {GET: 100, PUT: 100}, [GET]).exit_code == 0
+
+
+@pytest.mark.parametrize(
+    ("cause", "count", "exit_code"),
+    [
+        (Cause.DENIED, 90, 1),
+        (Cause.DENIED, 2, None),
+        (Cause.THROTTLED, 90, None),
+        (Cause.PLUGIN_ERROR, 90, None),
+        (Cause.THIS_MACHINE, 90, 0),
+        (Cause.OUT_OF_FILES, 90, 0),
+    ],
+)
+def test_of_the_failures_that_concern_only_this_client_denials_count(cause, count, exit_code):
+    finding = failed_requests_finding([failed(0, 1, cause=cause, count=count)], {PUT: 100}, [PUT])
+    assert (finding and finding.exit_code) == exit_code

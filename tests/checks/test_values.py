@@ -40,6 +40,12 @@ def test_any_other_value_fails(write, said):
     assert checked(write, READ, checks_values=False) is None
 
 
+@pytest.mark.parametrize("checks_values", [True, False])
+def test_nothing_explains_another_keys_entry(checks_values):
+    same_value = put("space", "key", 7, 1, 2)
+    assert checked(same_value, replace(READ, kind=Kind.OTHER_KEY_READ), checks_values=checks_values).exit_code == 5
+
+
 @pytest.mark.parametrize(("value", "fails"), [(0, False), (1, False), (2, True), (3, False), (INVALID_VALUE, True)])
 def test_a_register_has_its_own_values_or_that_of_a_write_in_flight(value, fails):
     writes = (register_write("x", 1, 1, 2, NODE), register_write("y", 2, 3, 4, NODE))

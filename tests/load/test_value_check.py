@@ -29,7 +29,7 @@ def logged_of(mode, *reads):
     reading = replace(plan(payload=len(SEEDED)), access=Access("consul"), key_space=KEYS, check_values=mode)
     requests = KeyRequests(reading, KEYS, RunContext(plan(), TargetBoard()).writes)
     book = Book()
-    check = ValueCheck(reading, [], book)
+    check = ValueCheck(reading, book)
     for value, ended, failure in reads:
         body = json.dumps([{"Key": "/".join(KEY), "Value": b64encode(value.encode()).decode()}]).encode()
         check.on_response(requests.get(), body, failure, "node", ended - 0.001, ended)

@@ -69,18 +69,14 @@ def reasons_of(ended):
 
 
 @pytest.mark.parametrize(
-    ("tenths", "status", "flags", "exit_code"),
+    ("flags", "exit_code"),
     [
-        pytest.param(9, 500, "", 1, id="nine of ten"),
-        pytest.param(2, 500, "", 1, id="two of ten"),
-        pytest.param(0, 500, "", 0, id="none"),
-        pytest.param(2, 429, "", 0, id="throttled"),
-        pytest.param(2, 500, "--threshold failures.rate<50%", 0, id="a threshold allows it"),
-        pytest.param(2, 500, "--threshold write.p(99)<1s", 1, id="a threshold on something else"),
+        pytest.param("--threshold failures.rate<50%", 0, id="a threshold allows it"),
+        pytest.param("--threshold write.p(99)<1s", 1, id="a threshold on something else"),
     ],
 )
-async def test_too_many_failed_writes_fail_the_run(tenths, status, flags, exit_code):
-    async with Failing(tenths, status) as cluster:
+async def test_only_a_threshold_on_failures_replaces_their_limit(flags, exit_code):
+    async with Failing(2) as cluster:
         ended = await run_command(f"{WRITES} {flags}", cluster)
     assert ended.exit_code == exit_code, ended.stdout
     assert (Reason.TOO_MANY_FAILURES in reasons_of(ended)) == bool(exit_code)
@@ -106,27 +102,10 @@ async def test_a_search_does_not_go_down_until_a_trial_passes_by_luck(tenths, ex
     assert f"each step lasted {lengths} s" in page.caveats
 
 
-@pytest.mark.parametrize(
-    "flags",
-    [
-        pytest.param("--scenario write-10u --faults 'kill leader @1s for 2s'", id="a fault and its election"),
-        pytest.param("--scenario read-10u --routing round-robin --faults 'kill follower @1s'", id="a node left down"),
-    ],
-)
-async def test_our_own_faults_excuse_their_failures(flags):
-    async with SimulatedCluster(outage_s=2.0) as cluster:
-        ended = await run_command(f"{flags} --rate 20 --duration 6 --late 0", cluster)
-    assert ended.result.outcome.failures > ended.result.outcome.requests / 10
-    assert ended.exit_code == 0, ended.stdout
-
-
-async def test_a_node_left_down_does_not_excuse_the_failures_of_another():
-    async with SimulatedCluster() as cluster:
-        cluster.later(5, lambda: cluster.servers.unreadable.add(1))
-        cluster.later(14, cluster.servers.unreadable.clear)
-        flags = "--scenario read-10u --routing round-robin --faults 'kill node:3 @1s' --rate 20 --duration 15 --late 0"
-        ended = await run_command(flags, cluster)
-    assert ended.exit_code == 1, ended.stdout
+async def test_a_search_ends_at_once_if_its_load_is_denied():
+    async with Failing(10, status=403) as cluster:
+        ended = await run_command("capacity --scenario write-10u --rate 6 --step 2 --json", cluster)
+    assert (ended.exit_code, len(ended.document["capacity"]["trials"]), reasons_of(ended)) == (1, 1, {"denied"})
 
 
 async def test_a_seeded_key_that_is_lost_without_a_fault_fails_the_run():

@@ -1,6 +1,7 @@
 """A correct plug-in on a store that misbehaves."""
 
 import asyncio
+import itertools
 import re
 
 import pytest
@@ -41,6 +42,21 @@ async def test_a_store_that_applies_late_passes_the_round_trip_and_its_reads_are
     assert ended.exit_code == code, ended.stderr
     assert statuses_of(ended.document["scenarios"][0])["reads"] == status
     assert "returned an overwritten value" in finding(ended.document["scenarios"][0], "reads")["summary"]
+
+
+@pytest.mark.parametrize(("promises", "code"), [(False, 0), (True, 10)])
+async def test_one_read_that_misses_a_seeded_key_is_stale_if_reads_are_linearizable(store, few_keys, promises, code):
+    respond = store.respond
+    reads = itertools.count()
+
+    def miss_once(node, path, token, call):
+        is_missed = not node and re.search(r"-\d{3}/key-", call.get("get", "")) and next(reads) == 5
+        return (200, {}) if is_missed else respond(node, path, token, call)
+
+    store.respond = miss_once
+    source = f"{MINIMAL}    linearizable_reads = {promises}\n"
+    ended = await run_with_plugin("--scenario read-1u --rate 10 --duration 1s --late 0", store, source)
+    assert (ended.exit_code, ended.result.outcome.failures) == (code, 1), ended.stdout
 
 
 async def test_followers_that_forward_nothing_get_no_writes(store):

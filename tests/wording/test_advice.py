@@ -3,7 +3,6 @@
 import pytest
 
 from confman_tui.checks.durability.finding import WritesReadBack, durability_finding
-from confman_tui.checks.failed_requests import FailedRequests
 from confman_tui.checks.swaps_counted import SwapsCounted
 from confman_tui.cluster.downtime.write_window import DowntimeKind
 from confman_tui.core.errors import Reason
@@ -16,6 +15,7 @@ from confman_tui.measurement.outcome import TaskError
 from confman_tui.results.reasons.after_runs import HistoryTruncated, NothingToCheck
 from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.wording.advice import advice_on_finding, context_of
+from tests.support.failures import failed
 from tests.support.result_samples import NODES, outcome, result
 
 
@@ -32,7 +32,7 @@ def advice_on(finding, *runs):
     ],
 )
 def test_a_threshold_is_advised_only_for_a_locustfiles_failed_requests(ended, advice):
-    finding = locustfile_finding(outcome(locust_exit_code=1, **ended), [FailedRequests(0.0, 1.0, 2)])
+    finding = locustfile_finding(outcome(locust_exit_code=1, **ended), [failed(0.0, 1.0, count=2)])
     assert advice_on(finding) == advice.text
     assert ("threshold" in advice.text) == (not ended)
 

@@ -144,7 +144,6 @@ def plan_for(session: Session, scenario: Scenario, step: SeriesStep | None = Non
         seeded_bytes=dataset.seeded_value_bytes,
         tls=TlsOptions.of(settings),
         check_values=check_values,
-        checks_keys=settings.check_values != "off",
         checks_missed_keys=check_values != "off" and bool(are_reads_linearizable),
     )
     if rate is None or settings.users:

@@ -4,7 +4,6 @@ from dataclasses import replace
 
 import pytest
 
-from confman_tui.checks.failed_requests import FailedRequests
 from confman_tui.core.errors import UsageError
 from confman_tui.features.locustfiles.result import locustfile_finding
 from confman_tui.features.locustfiles.run import thresholds_cover_failures
@@ -14,11 +13,12 @@ from confman_tui.results.thresholds.grammar import parse
 from confman_tui.session.running.load_source import load_source_of
 from confman_tui.settings.scenarios import ReadRouting
 from confman_tui.settings.workload import OperationKind, Workload
+from tests.support.failures import failed
 from tests.support.load_runs import plan
 from tests.support.result_samples import outcome, settings_for
 
 EXCEPTION = (TaskError(2, "KeyError", ("own.py:3 in work",)),)
-FAILURES = [FailedRequests(0.0, 1.0, 2, {"404": 2})]
+FAILURES = [failed(0.0, 1.0, count=2, text="404")]
 
 
 def requests_with(failures):

@@ -11,6 +11,7 @@ from confman_tui.load.workers.protocol.messages import SecondCounted, WritesRepo
 from confman_tui.load.workers.protocol.plausibility import Implausible, WorkerReportChecker, check_plan
 from confman_tui.settings.workload import OperationKind, Workload
 from confman_tui.workloads.keyspace import KeySpace
+from tests.support.failures import failed
 from tests.support.load_runs import NAMESPACES, plan, replace, second_of
 
 SHARE = WorkerShare(index=0, count=2, first_user=0, token="abcde", name="w1")
@@ -83,6 +84,9 @@ def test_a_write_is_of_the_runs_time_and_nodes_within_the_error_of_a_clock(wrong
         (2, {"worker_cpu": {"w2": 0.5}}, "another worker"),
         (2, {"failures": {(OperationKind.PUT, Cause.TIMEOUT, "timed out"): 1}}, "do not add up"),
         (2, {"redirected": 3}, "do not add up"),
+        (2, {"failed_requests": (failed(1001.0, 1001.5, NODE),)}, "do not add up"),
+        (2, {"failed_requests": (failed(1001.0, 1001.5, NODE, last_node="http://127.0.0.1:2"),)}, "not the run's"),
+        (2, {"failed_requests": (failed(900.0, 901.0, NODE),)}, "another time"),
     ],
 )
 def test_a_second_counts_only_if_it_is_new_and_adds_up(number, changes, why):

@@ -16,6 +16,8 @@ MIGRATED = re.compile(
     r"|^(GeneratorWatched\.sample|SampleRecorded\.generator)\.engine_wait"
 )
 """The fields that no event has any more, because a step of `storage/migrations` takes their place."""
+ALWAYS_EMPTY = re.compile(r"\.failed_by_(cause|node)$")
+"""Those that no event has any more, and that every saved event has without content."""
 
 
 def stored_fields():
@@ -47,4 +49,4 @@ def test_every_released_event_keeps_its_class_and_field_names():
     rows = [line.split() for line in PINNED.read_text().splitlines()]
     assert len(rows) > 100
     gone = [f"{path}.{name}" for path, *names in rows for name in names if name not in present.get(path, ())]
-    assert [field for field in gone if not MIGRATED.search(field)] == []
+    assert [field for field in gone if not (MIGRATED.search(field) or ALWAYS_EMPTY.search(field))] == []

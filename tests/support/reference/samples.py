@@ -234,7 +234,8 @@ def _findings() -> Samples:
     )
     rivals = [LeaderClaim(node, node, 1, 0, 9) for node in NODES[:2]]
     writes = [put("ns", "other", 1, 1, 2, claim.node) for claim in rivals]
-    log = log_of(*announced, *watches, *leases, *writes, _operation(Kind.CAS, 1), _operation(Kind.VALUE_READ, 1))
+    reads = (_operation(Kind.VALUE_READ, 1), _operation(Kind.MISSED_READ, 1))
+    log = log_of(*announced, *watches, *leases, *writes, _operation(Kind.CAS, 1), *reads)
     history = RunHistory(log, ended=9, rival_claims=rivals, checks_values=True)
     found = run_checks(history)
     assert len(found) == len(checks_of(history)), "a check has no operations in this history"

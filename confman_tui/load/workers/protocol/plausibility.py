@@ -58,7 +58,7 @@ class WorkerReportChecker:
         self._key_space = plan.key_space
         self._logged_reads = {
             Kind.VALUE_READ: plan.check_values != "off",
-            Kind.OTHER_KEY_READ: plan.checks_keys,
+            Kind.OTHER_KEY_READ: True,
             Kind.MISSED_READ: plan.checks_missed_keys,
         }
         self._read_namespaces = self._namespaces.union(namespace for namespace, _key in plan.keys)

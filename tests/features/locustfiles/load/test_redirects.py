@@ -88,6 +88,8 @@ def test_each_request_that_followed_a_redirect_counts_once_however_it_ended(clus
     assert outcome.redirected == len(followed) == 7 * workers
     assert outcome.per_node == {follower.url: len(follower.asked), cluster.closed: workers}
     assert outcome.failures_by_cause[Cause.REFUSED] == 2 * workers
+    refused_at = {error.node for error in outcome.client_errors if error.cause is Cause.REFUSED}
+    assert refused_at == {cluster.closed}
     assert (outcome.redirect_p50_us, outcome.redirect_max_us) == (None, None)
 
 
