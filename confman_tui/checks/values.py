@@ -91,10 +91,10 @@ def _evidence(history: RunHistory, reads: Sequence[Operation]) -> Evidence:
 
 def _value_text(read: Operation, source: Operation | None) -> str:
     """Describe the value that a read returned; ``source`` is a write of the same value, if there is one."""
+    if source is not None and (source.namespace, source.key) != (read.namespace, read.key):
+        return f"the value of {source.namespace}/{source.key}"
     if read.kind is Kind.OTHER_KEY_READ:
-        return "the entry of another key" if source is None else f"the entry of {source.namespace}/{source.key}"
-    if source is None:
-        return f"an unknown value of {read.revision:,} bytes" if read.kind is Kind.VALUE_READ else "an unknown value"
-    if (source.namespace, source.key) == (read.namespace, read.key):
+        return "the entry of another key"
+    if source is not None:
         return "the value of a rejected write"
-    return f"the value of {source.namespace}/{source.key}"
+    return f"an unknown value of {read.revision:,} bytes" if read.kind is Kind.VALUE_READ else "an unknown value"

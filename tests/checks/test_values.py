@@ -43,7 +43,9 @@ def test_any_other_value_fails(write, said):
 @pytest.mark.parametrize("checks_values", [True, False])
 def test_nothing_explains_another_keys_entry(checks_values):
     same_value = put("space", "key", 7, 1, 2)
-    assert checked(same_value, replace(READ, kind=Kind.OTHER_KEY_READ), checks_values=checks_values).exit_code == 5
+    finding = checked(same_value, replace(READ, kind=Kind.OTHER_KEY_READ), checks_values=checks_values)
+    assert (finding.exit_code, finding.example.steps[-1].value) == (5, "")
+    assert "the entry of another key" in finding.evidence.notes[0]
 
 
 @pytest.mark.parametrize(("value", "fails"), [(0, False), (1, False), (2, True), (3, False), (INVALID_VALUE, True)])

@@ -18,6 +18,7 @@ from tests.support.session_events import RecordedEvents
 from tests.support.simulation import engine
 from tests.support.simulation.cluster import SimulatedCluster
 from tests.support.simulation.light import FEW_KEYS
+from tests.support.simulation.misbehaving import Case, MisbehavingCluster
 from tests.support.simulation.model import NODES
 from tests.support.simulation.session import open_session, request_scenarios, run_command
 
@@ -103,8 +104,9 @@ async def test_a_search_does_not_go_down_until_a_trial_passes_by_luck(tenths, ex
 
 
 async def test_a_search_ends_at_once_if_its_load_is_denied():
-    async with Failing(10, status=403) as cluster:
-        ended = await run_command("capacity --scenario write-10u --rate 6 --step 2 --json", cluster)
+    async with MisbehavingCluster(Case("denial")) as cluster:
+        line = "capacity --scenario write-10u --rate 6 --step 2 --json"
+        ended = await run_command(line, cluster, cluster.events)
     assert (ended.exit_code, len(ended.document["capacity"]["trials"]), reasons_of(ended)) == (1, 1, {"denied"})
 
 

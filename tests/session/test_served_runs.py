@@ -7,7 +7,6 @@ import os
 
 import pytest
 
-from tests.support.session_events import RecordedEvents
 from tests.support.simulation.misbehaving import MisbehavingCluster, case_of, expected_exit_code
 from tests.support.simulation.session import run_command
 
@@ -16,24 +15,13 @@ pytestmark = [pytest.mark.usefixtures("simulation", "few_keys", "slow_polls"), p
 SEEDS = range(int(os.environ.get("SERVED_RUNS", "24")))
 
 
-class EventsFor(RecordedEvents):
-    def __init__(self, cluster):
-        super().__init__()
-        self._cluster = cluster
-
-    def __call__(self, event):
-        self._cluster.on_event(event)
-        super().__call__(event)
-
-
 @pytest.mark.parametrize("seed", SEEDS, ids=lambda seed: f"{seed}: {case_of(seed)}")
 async def test_the_exit_code_follows_from_what_the_cluster_did(seed):
     case = case_of(seed)
     async with MisbehavingCluster(case) as cluster:
-        ended = await run_command(case.command, cluster, EventsFor(cluster))
-    expected = expected_exit_code(
-        cluster, {kind: row.requests for kind, row in ended.result.outcome.operations.items()}
-    )
+        ended = await run_command(case.command, cluster, cluster.events)
+    sent = {kind: row.requests for kind, row in ended.result.outcome.operations.items()}
+    expected = expected_exit_code(cluster, sent)
     print(
         "RESULT",
         expected,

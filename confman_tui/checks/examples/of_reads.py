@@ -75,7 +75,8 @@ def _load_read_example(
     writes, count = telling_writes(earlier, {read.value})
     names = value_names(writes)
     steps = [operation_step(write, names.get(write.value)) for write in writes]
-    returned = None if read.kind is Kind.MISSED_READ else names.get(read.value, "")
+    # Another key's entry is none of this key's values, even if it is equal to one.
+    returned = {Kind.MISSED_READ: None, Kind.OTHER_KEY_READ: ""}.get(read.kind, names.get(read.value, ""))
     return Example(
         kind,
         f"{read.namespace}/{read.key}",

@@ -7,23 +7,30 @@ applies the manual's rule to those notes and to the case. It knows nothing of th
 import asyncio
 import random
 from collections import Counter
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from math import inf
 from pathlib import Path
 from typing import NamedTuple
 
 from confman_tui.session.events import Phase, PhaseChanged
 from confman_tui.settings.faults.kinds import ALL_FAULTS, FaultKind
+from tests.support.session_events import RecordedEvents
 from tests.support.simulation.cluster import SimulatedCluster
 from tests.support.simulation.model import NODES
 
 MISBEHAVIOURS = ("errors", "denial", "hangs", "wrong answers", "outage", "elections")
-FAULTS = (None, *((kind, target) for kind in ALL_FAULTS for target in ("leader", "follower")))
+FAULTS = [(kind, target) for kind in ALL_FAULTS for target in ("leader", "follower")]
 LOADS = {
     "closed loop": "--scenario mixed-10u --users 1",
     "open loop": "--scenario mixed-10u --rate 15",
     "workload": "--workload light.toml",
     "reader": "--scenario read-1u",
+}
+OPERATIONS_BY_LOAD = {
+    "closed loop": ("get", "put"),
+    "open loop": ("get", "put"),
+    "workload": ("get", "list", "put", "overwrite"),
+    "reader": ("get",),
 }
 WORKLOAD = """
 users = 3
@@ -47,16 +54,16 @@ EDGE_SHARE = 0.015
 @dataclass(frozen=True)
 class Case:
     misbehaviour: str
-    nodes: tuple[int, ...]
-    operations: tuple[str, ...]
-    every: int
+    nodes: tuple[int, ...] = (0, 1, 2)
+    operations: tuple[str, ...] = ("get", "list", "put", "overwrite")
+    every: int = 1
     """Of the requests that the misbehaviour may hit, it hits one in so many."""
-    seconds: tuple[float, float]
-    fault: tuple[FaultKind, str] | None
-    fault_s: float
-    load: str
-    routing: str
-    run_s: int
+    seconds: tuple[float, float] = (0.0, inf)
+    fault: tuple[FaultKind, str] | None = None
+    fault_s: float = 7.0
+    load: str = "closed loop"
+    routing: str = "healthy"
+    run_s: int = 12
 
     def __str__(self):
         fault = " ".join(self.fault or ["no fault"])
@@ -79,31 +86,26 @@ class Case:
 
 
 def case_of(seed):
-    """Return a case. Consecutive seeds take turns with the misbehaviours and the faults, and every third has none."""
+    """Return a case. Consecutive seeds take turns with the misbehaviours, and one in three has no fault."""
     draw = random.Random(seed)
     misbehaviour = MISBEHAVIOURS[seed % len(MISBEHAVIOURS)]
-    has_fault = (seed + seed // len(MISBEHAVIOURS)) % 3 > 0
-    fault = FAULTS[1 + seed * 7 // 6 % (len(FAULTS) - 1)] if has_fault else None
-    load = draw.choice(list(LOADS))
-    if misbehaviour in ("outage", "elections"):  # these begin once the fault is over
+    fault = draw.choice(FAULTS) if draw.random() > 1 / 3 else None
+    load = draw.choice(list(OPERATIONS_BY_LOAD))
+    case = Case(misbehaviour, fault=fault, load=load, routing=draw.choice(("healthy", "round-robin")))
+    if misbehaviour in ("outage", "elections"):  # these begin once the fault is over, and fail only writes
         start = 5.0 if fault else 1.0
-        seconds = (start, start + draw.choice((3.0, 15.0)))
-        run_s = int(seconds[1]) + 2
-    else:
-        run_s = 12
-        to_the_end = [(4.0, inf)] if load == "reader" else []  # writes that don't resume have their own exit code
-        seconds = draw.choice([(1.2, 2.4), (4.0, 8.0), (0.5, 11.0), *to_the_end])
-    return Case(
-        misbehaviour,
+        end = start + draw.choice((3.0, 15.0))
+        load = "closed loop" if load == "reader" else load
+        return replace(case, seconds=(start, end), fault_s=2.0, load=load, run_s=int(end) + 2)
+
+    operations = ("get",) if misbehaviour == "wrong answers" else OPERATIONS_BY_LOAD[load]
+    to_the_end = [(4.0, inf)] * 2 if load == "reader" else []  # writes that don't resume have their own exit code
+    return replace(
+        case,
         nodes=draw.choice([(0, 1, 2), (0, 1, 2), (0,), (1,), (2,)]),
-        operations=draw.choice([("get", "list", "put", "overwrite"), ("get",), ("put", "list")]),
-        every=draw.choice((1, 1, 25)),
-        seconds=seconds,
-        fault=fault,
-        fault_s=2.0 if misbehaviour in ("outage", "elections") else 7.0,
-        load=load,
-        routing=draw.choice(("healthy", "round-robin")),
-        run_s=run_s,
+        operations=draw.choice([operations, (draw.choice(operations),)]),
+        every=draw.choice((1, 1, 1, 25)),
+        seconds=draw.choice([(1.2, 2.4), (4.0, 8.0), (0.5, 11.0), *to_the_end]),
     )
 
 
@@ -116,12 +118,24 @@ class Request(NamedTuple):
     """``ok``, ``failed`` or ``wrong``."""
 
 
+class _Events(RecordedEvents):
+    def __init__(self, on_load):
+        super().__init__()
+        self._on_load = on_load
+
+    def __call__(self, event):
+        if isinstance(event, PhaseChanged) and event.phase is Phase.RUNNING:
+            self._on_load()
+        super().__call__(event)
+
+
 class MisbehavingCluster(SimulatedCluster):
-    """Give `on_event` the session's events, from which it takes only the start of the load."""
+    """The session must tell its events to `events`, from which the cluster takes only the start of the load."""
 
     def __init__(self, case):
         super().__init__(FAILOVER_S, RETURN_S)
         self.case = case
+        self.events = _Events(self._begin)
         self.requests = []
         self.leaderless = []
         """The (start, end) of each election that it was told to hold, in seconds of the run."""
@@ -130,8 +144,8 @@ class MisbehavingCluster(SimulatedCluster):
         self._sound_answer = self.servers._answer
         self.servers._answer = self._answer
 
-    def on_event(self, event):
-        if not (isinstance(event, PhaseChanged) and event.phase is Phase.RUNNING and self._began == inf):
+    def _begin(self):
+        if self._began < inf:
             return
         self._began = self.now()
         start, end = self.case.seconds
