@@ -12,9 +12,9 @@ from confman_tui.core.errors import EXIT_UNAVAILABLE, ClusterError, ConfmanTuiEr
 from confman_tui.core.event_loop import report_error_of_callback
 from confman_tui.core.supervision import start_thread
 from confman_tui.faults import report
-from confman_tui.faults.confirmation import check_possible_targets, confirmation_required_error
+from confman_tui.faults.confirmation import check_possible_targets, confirmation_required_error, require_way_back
 from confman_tui.faults.control import FaultRefusedError
-from confman_tui.faults.lifecycle import FaultCycle
+from confman_tui.faults.lifecycle import MAX_HOLD_UP_S, FaultCycle, FaultDuration
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.cluster_access.local_start import MakeLocalCluster
 from confman_tui.session.monitors.fault_tracker import COMMAND_LIMIT_S
@@ -115,8 +115,11 @@ def _followers(view: ClusterView) -> list[str]:
     return [node.node for node in view.nodes if node.state is NodeState.FOLLOWER]
 
 
-async def _inject(cluster: ClusterConnection, settings: Settings, kind: FaultKind, node: str) -> FaultCycle:
-    """Inject a fault under the quorum check, and wait until its effect is seen."""
+async def _inject(
+    cluster: ClusterConnection, settings: Settings, kind: FaultKind, node: str, *, is_for_restart: bool = False
+) -> FaultCycle:
+    """Inject a fault under the quorum check, and wait until its effect is seen. A node that is ended only for its
+    restart must have a way back, and is started even if this program ends first."""
     tracker = cluster.incidents.fault_tracker
     if tracker.injector.fault_methods.injects_by_command and not settings.yes:
         preview = await asyncio.to_thread(tracker.injector.preview, kind, node)
@@ -124,8 +127,12 @@ async def _inject(cluster: ClusterConnection, settings: Settings, kind: FaultKin
     await _find_leader(cluster, settings)
     await cluster.monitor.wait_for_conclusive_health()
     await asyncio.to_thread(check_possible_targets, tracker.injector, kind, [node])
+    time_limit = None
+    if is_for_restart:
+        await asyncio.to_thread(require_way_back, tracker.injector, kind, [node])
+        time_limit = FaultDuration(MAX_HOLD_UP_S, is_renewed=True)
     await tracker.prepare(kind, node, [node], by=BY_USER)
-    tracker.inject(kind, node, BY_USER)
+    tracker.inject(kind, node, BY_USER, time_limit=time_limit)
     cycle = tracker.log.cycles[-1]
     await cluster.monitor.wait_for(lambda view: not cycle.effect_pending, COMMAND_LIMIT_S)
     if cycle.effect_at is None:
@@ -163,16 +170,16 @@ async def _restart(cluster: ClusterConnection, settings: Settings, target: str) 
 async def _stop_running_node(cluster: ClusterConnection, settings: Settings, node: str) -> FaultCycle:
     methods = cluster.incidents.injector.fault_methods
     kind = FaultKind.KILL if methods.why_unsupported(FaultKind.STOP) else FaultKind.STOP
-    if why := methods.why_flags_are_missing([kind, FaultKind.RESTART]):
+    if why := methods.why_flags_are_missing(methods.with_restart_command(kind)):
         raise UsageError(why)
-    return await _inject(cluster, settings, kind, node)
+    return await _inject(cluster, settings, kind, node, is_for_restart=True)
 
 
 async def _undo(cluster: ClusterConnection, settings: Settings, cycle: FaultCycle) -> None:
     monitor = cluster.monitor
     await monitor.wait_for(lambda view: cycle.can_undo or not cycle.needs_undo, COMMAND_LIMIT_S)
     if cycle.needs_undo:
-        cluster.incidents.fault_tracker.inject(UNDONE_BY[cycle.fault.kind], cycle.node, BY_USER)
+        cluster.incidents.fault_tracker.inject(UNDONE_BY[cycle.fault.kind], cycle.node, BY_USER, by_key=True)
     await monitor.wait_for(
         lambda view: not cycle.open or report.failed_to_recover(cycle), COMMAND_LIMIT_S + settings.wait_s
     )

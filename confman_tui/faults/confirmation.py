@@ -13,11 +13,13 @@ from confman_tui.core.errors import UsageError
 from confman_tui.core.text.command_lines import shown_command
 from confman_tui.faults.control import FaultRefusedError, NotTheNodeError
 from confman_tui.faults.injector import FaultInjector, FaultPlan
+from confman_tui.faults.own_processes.way_back import WayBack
 from confman_tui.settings.faults.injection import FaultInjectionMethods
 from confman_tui.settings.faults.kinds import UNDONE_BY, FaultKind
 from confman_tui.settings.faults.schedule import ALL, REVIVE, FaultStep, Schedule, waits_for_events
 from confman_tui.settings.faults.waits import STEP_PREFIX
 
+START_AS_IT_RAN_LINE = "restart that node as it ran"
 _CommandsOf = Callable[[FaultStep, FaultKind], Sequence[str]]
 """Returns the commands for a step's fault or its undo, given as the kind; none if its node is not known yet."""
 
@@ -52,6 +54,32 @@ def check_possible_targets(injector: FaultInjector, kind: FaultKind, nodes: Sequ
     return list(dict.fromkeys(filter(None, warnings)))
 
 
+def require_way_back(
+    injector: FaultInjector, kind: FaultKind, nodes: Sequence[str], *, accepts_service: bool = False
+) -> list[WayBack]:
+    """Return how each of these nodes would be started again after this kill or stop, which may hit any of them.
+
+    Raises FaultRefusedError if one of them would stay down. ``accepts_service``: the caller does not have to start the
+    node itself, and can wait for systemd or launchd to do so. A node whose process is not found is passed over, since
+    it gets no signal, unless that is so for all.
+    """
+    ways = []
+    refusals = []
+    for node in nodes:
+        try:
+            way = injector.way_back_after(kind, node)
+        except FaultRefusedError as error:
+            refusals.append(error)
+            continue
+        if way.why_not and not (accepts_service and way.is_left_to_service(kind)):
+            problem = f"{injector.short_name(node)} could not be started again ({way.why_not})"
+            raise FaultRefusedError(f"{problem}; give --restart-cmd, or choose pause")
+        ways.append(way)
+    if refusals and not ways:
+        raise refusals[0]
+    return ways
+
+
 def preview_undo_all(injector: FaultInjector) -> list[FaultPlan]:
     """Return the plan of each undo that is possible now. `FaultInjector.undo_all` says why the others are not."""
     plans = []
@@ -65,6 +93,8 @@ def schedule_commands(schedule: Schedule, fault_methods: FaultInjectionMethods, 
     """List a schedule's fault and undo commands by time; where ``commands_of`` returns none, show a template."""
 
     def lines_of(step: FaultStep, kind: FaultKind, comment: str) -> list[str]:
+        if step.kind is not None and kind is FaultKind.RESTART and fault_methods.starts_as_it_ran_after(step.kind):
+            return [f"{START_AS_IT_RAN_LINE}  # {comment}"]
         commands = commands_of(step, kind) or [command_template(fault_methods, kind)]
         return [f"{command}  # {comment}" for command in commands]
 

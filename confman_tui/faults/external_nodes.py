@@ -35,10 +35,10 @@ from confman_tui.faults.local_nodes import processes_of
 from confman_tui.faults.local_process import MAX_COMMAND_CHARS, ListeningProcess, accepts_connections, find_listener
 from confman_tui.faults.own_processes.forwarders import refuse_known_forwarder, require_node_itself
 from confman_tui.faults.own_processes.permit import FaultPermit
-from confman_tui.faults.own_processes.recording import record_start
-from confman_tui.faults.own_processes.restarter import Restarter, start_caveat_of, why_not_startable
+from confman_tui.faults.own_processes.restarter import Restarter
 from confman_tui.faults.own_processes.signal_reach import reach_warning
-from confman_tui.faults.own_processes.start_record import NotStartableError, StartOutcome
+from confman_tui.faults.own_processes.start_record import StartOutcome
+from confman_tui.faults.own_processes.way_back import start_caveat_of, way_back
 from confman_tui.faults.shutdown import track_shutdown
 from confman_tui.settings.faults.injection import (
     REQUIRED_UNDO,
@@ -159,23 +159,9 @@ class ExternalNodes:
         folder = printable_line(shlex.quote(ended.folder), _MAX_COMMAND_LINE_CHARS) if ended.folder else "its folder"
         return f"in {folder} it ran as: {self.describe(node, FaultKind.RESTART)}"
 
-    def why_shown_process_is_not_startable(self, node: str) -> str:
-        """Return a clause that says why the process that `describe` has shown could not be started again, or ""."""
-        return why_not_startable(self._shown_processes[node].pid)
-
-    def start_error(self, node: str) -> NotStartableError | None:
-        """Return why the node's process could not be started again. It is None too if no process is found: the fault
-        is then refused anyway."""
-        try:
-            with suppress(FaultRefusedError):
-                record_start(self.process_of(node).pid)
-        except NotStartableError as error:
-            return error
-        return None
-
     def start_caveat(self, node: str) -> str:
-        """Return a sentence on what the node's last shown or killed process needs besides a start, or ""."""
-        return start_caveat_of(self._shown_processes.get(node) or self._ended_processes[node])
+        """Return a sentence on what the node's last killed process needs besides a start, or ""."""
+        return start_caveat_of(self._ended_processes[node])
 
     def is_restart_permitted(self, node: str) -> bool:
         """Return whether the user has allowed the node's next start, with the drill or schedule that has ended it."""
@@ -289,7 +275,7 @@ class ExternalNodes:
         """Start the node again; it outlives this program.
 
         - A drill or a schedule has ended the node, and there is no restart command: the guard starts it as it ran.
-        - In the dashboard, there is neither a permit nor a restart command: this program starts it as it ran.
+        - A key or the Python API has ended it, and there is no restart command: this program starts it as it ran.
         - Otherwise the guard runs the user's restart command.
 
         After a signal, or if the command names no node, the node's port must be free: a supervisor may have started the
@@ -363,18 +349,20 @@ class ExternalNodes:
             )
 
     def _end_process(self, kind: FaultKind, node: str, process: ListeningProcess) -> None:
-        """Signal the process. Without a restart command, a drill's or schedule's fault is undone by starting the node
-        as it ran. If that is not possible, a permit does not cover the fault, while ``--allow-faults`` does: a
-        supervisor may start the node."""
+        """Signal the process. A fault with a time limit, as a drill's or a schedule's, is meant to be undone. So it is
+        refused if the process has lost its way back since the checks at their start."""
         has_permit = self._next_permit.get(node) is not None
+        has_time_limit = self._next_fault_s.get(node) is not None
+        way = way_back(self._methods, process)
+        if has_time_limit and way.why_not and not way.is_left_to_service(kind):
+            raise FaultRefusedError(
+                f"pid {process.pid} was left alone, since it could not be started again: {way.why_not}"
+            )
         self._to_start_as_it_ran.discard(node)
         if self._methods.starts_as_it_ran:
-            self.restarter.remember(node, process.pid)
-            why = self.restarter.why_never(node)
-            if why and has_permit:
-                raise FaultRefusedError(f"pid {process.pid} was left alone, since it could not be started again: {why}")
-            if not why and self._next_fault_s.get(node) is not None:
-                self._to_start_as_it_ran.add(node)
+            self.restarter.remember(node, way)
+        if has_time_limit and way.record is not None:
+            self._to_start_as_it_ran.add(node)
         task = self._task(kind, node, process)
         if task.lasting_fault is not None:
             self.guard.submit(task)

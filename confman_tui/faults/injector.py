@@ -20,6 +20,7 @@ from confman_tui.faults.external_nodes import ExternalNodes
 from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.lifecycle import FaultCycle, FaultDuration
 from confman_tui.faults.own_processes.permit import FaultPermit
+from confman_tui.faults.own_processes.way_back import WayBack, way_back
 from confman_tui.faults.quorum import quorum_risk
 from confman_tui.faults.refusals import why_fault_refused, why_not_allowed, why_undo_refused
 from confman_tui.settings.faults.injection import SHARED_RESTART_WARNING, FaultInjectionMethods
@@ -117,14 +118,11 @@ class FaultInjector:
                 return self._preview_undo(kind, node)
             risk = self.quorum_risk(kind, node, peer)
             target = self._control_for(kind).describe(node, kind, peer)
-            signalled = self.nodes_without_command(kind) if by_key else None
-            if is_round:
-                signalled = self._signalled_nodes(kind)
             effect = "Writes may fail" if kind.takes_amount else "No write will succeed"
             consequence = "The first round has to wait" if is_round else f"{effect} until a node is back"
             warnings = [f"{consequence}: {risk}."] if risk else []
             warnings += filter(None, [self.check_signal(kind, node)])
-            undo_line, undo_warning = self._describe_undo(UNDONE_BY[kind], node, peer, signalled)
+            undo_line, undo_warning = self._describe_undo(kind, node, peer)
             warnings += filter(None, [undo_warning])
             if kind in (FaultKind.PAUSE, FaultKind.ISOLATE) and not self.fault_methods.is_local_cluster:
                 warnings.append(HANGING_CLIENTS_WARNING)
@@ -161,9 +159,13 @@ class FaultInjector:
             raise NotTheNodeError(f"{self.short_name(node)} is a proxy: faults need the members' own addresses")
         return external.check_signal(kind, node, membership.endpoints)
 
-    def starts_as_it_ran_after(self, kind: FaultKind) -> bool:
-        """Return whether this fault ends a process by a signal, and no command says how to start it again."""
-        return kind.ends_process and self.fault_methods.starts_as_it_ran and self._signalled_nodes(kind) is not None
+    def way_back_after(self, kind: FaultKind, node: str) -> WayBack:
+        """Return how the node could be started again after this kill or stop. Raises FaultRefusedError if that depends
+        on its process, and none is found; blocks for up to a few hundred ms."""
+        process = None
+        if self.external_nodes is not None and self.fault_methods.starts_as_it_ran_after(kind):
+            process = self.external_nodes.process_of(node)
+        return way_back(self.fault_methods, process)
 
     def check_paused_processes(self) -> None:
         """Record the state of each process whose pause is still to be confirmed."""
@@ -180,16 +182,18 @@ class FaultInjector:
         why = why_not_allowed(self.log, self.fault_methods, FaultKind.RESTART, fault.node, by_key=True)
         return why or external.restarter.why_never(fault.node)
 
-    def _describe_undo(self, undo: FaultKind, node: str, peer: str, signalled: ExternalNodes | None) -> tuple[str, str]:
-        """Return (the undo's confirmation line, a warning or ""). ``signalled`` is set if a key or drill signals the
-        node's process, which may then be started again without a restart command."""
+    def _describe_undo(self, kind: FaultKind, node: str, peer: str) -> tuple[str, str]:
+        """Return (the confirmation line of this fault's undo, a warning or "")."""
+        undo = UNDONE_BY[kind]
         line = self.confirmation_line(undo, node, peer=peer)
-        why = self.fault_methods.why_unsupported(undo) if undo is FaultKind.RESTART else ""
-        if not why:
-            return line, SHARED_RESTART_WARNING if self.fault_methods.is_shared(undo) else ""
-        if signalled is not None and not (why := signalled.why_shown_process_is_not_startable(node)):
-            return f"{undo} {self.short_name(node)} as it ran", signalled.start_caveat(node)
-        return line, f"This can't be undone from here: {why}."
+        if not kind.ends_process:
+            return line, ""
+        way = self.way_back_after(kind, node)
+        if way.why_not:
+            return line, f"This can't be undone from here: {way.why_not}."
+        if way.record is not None:
+            return f"{undo} {self.short_name(node)} as it ran", way.caveat
+        return line, SHARED_RESTART_WARNING if self.fault_methods.is_shared(undo) else ""
 
     def _preview_undo(self, kind: FaultKind, node: str) -> FaultPlan:
         """Return an undo's plan. Only a start without a command needs a confirmation."""
@@ -282,8 +286,8 @@ class FaultInjector:
 
         ``by`` names the requester; ``amount`` is a delay in seconds or a loss fraction (None: the default). Pass
         ``keep_quorum=False`` only if the user chose to lose the quorum, and ``by_key`` only if the user has accepted
-        the `preview` for a key. A fault with a ``permit`` needs a ``time_limit``, since the guard undoes a kill only if
-        it has one.
+        the `preview` for a key, or has asked the Python API for this undo. A fault with a ``permit`` needs a
+        ``time_limit``, since the guard undoes a kill only if it has one.
 
         In the dashboard, the user's confirmation can replace ``--allow-faults``. It may be for this fault (``by_key``),
         for a whole drill (``permit``), or for the drill that killed the node which is now to be restarted.

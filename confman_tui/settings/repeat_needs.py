@@ -6,7 +6,7 @@ from enum import StrEnum
 
 from confman_tui.core.secret import HIDDEN
 from confman_tui.settings.faults.injection import FaultInjectionMethods
-from confman_tui.settings.faults.kinds import ROLLING_RESTART, FaultKind, fault_kind_of_drill
+from confman_tui.settings.faults.kinds import fault_kind_of_drill
 from confman_tui.settings.faults.schedule import FaultStep, Schedule, parse
 from confman_tui.settings.options import BY_NAME, Settings
 
@@ -54,6 +54,7 @@ def with_permissions_for(steps: Schedule, settings: Settings) -> Settings:
     methods = FaultInjectionMethods.from_settings(settings)
     if _lacks_signals(steps, methods):
         settings = replace(settings, allow_faults=True)
+        methods = FaultInjectionMethods.from_settings(settings)
     if _lacks_restart(steps, methods):
         settings = replace(settings, restart_cmd="a command")
     return settings
@@ -72,8 +73,10 @@ def _missing_permissions(settings: Settings) -> Iterator[RepeatNeed]:
     steps = _steps_of(settings)
     if lacks_allow_faults(settings):
         yield RepeatNeed.ALLOW_FAULTS
-    is_rolling_restart = settings.traits.runs_fault_rounds and settings.fault == ROLLING_RESTART
-    if _lacks_restart(steps, methods) or (is_rolling_restart and methods.why_unsupported(FaultKind.RESTART)):
+        methods = replace(methods, signals=True)
+    is_drill = settings.traits.runs_fault_rounds
+    drill_lacks_restart = is_drill and methods.lacks_restart_command_after(fault_kind_of_drill(settings.fault))
+    if drill_lacks_restart or _lacks_restart(steps, methods):
         yield RepeatNeed.RESTART_CMD
     if runs_fault_commands(settings) and not settings.yes:
         yield RepeatNeed.YES
@@ -100,8 +103,9 @@ def _lacks_signals(steps: Sequence[FaultStep], methods: FaultInjectionMethods) -
 
 
 def _lacks_restart(steps: Sequence[FaultStep], methods: FaultInjectionMethods) -> bool:
-    restarts = any(step.kind is not None and step.kind.ends_process and step.has_end for step in steps)
-    return restarts and bool(methods.why_unsupported(FaultKind.RESTART))
+    return any(
+        step.kind is not None and step.has_end and methods.lacks_restart_command_after(step.kind) for step in steps
+    )
 
 
 def _missing_secrets(settings: Settings, command: Sequence[str]) -> Iterator[RepeatNeed]:

@@ -35,10 +35,17 @@ async def test_the_command_for_later_rounds_hides_its_secrets():
     assert "hunter2" not in str(preview)
 
 
-async def test_an_undo_that_is_impossible_is_named():
-    kill, restart = preview_drill(await injector_with(FaultInjectionMethods(signals=True)), "kill", 1).commands
-    assert kill.startswith("kill :6100 with SIGKILL (")
-    assert restart == "# no restart: no --restart-cmd says how to start a node again"
+@pytest.mark.parametrize("fault", ["kill", "stop", "rolling-restart"])
+async def test_a_drill_does_not_end_a_node_by_a_command_if_none_starts_it(fault):
+    commands = dict.fromkeys((FaultKind.KILL, FaultKind.STOP), "do {fault} {port}")
+    with pytest.raises(FaultRefusedError, match="give --restart-cmd"):
+        preview_drill(await injector_with(FaultInjectionMethods(signals=True, commands=commands)), fault, 1)
+
+
+def test_a_schedule_lists_the_start_after_a_signal_beside_the_users_commands():
+    flags = {"nodes": ",".join(NODES), "isolate-cmd": "cut {port}", "heal-cmd": "heal {port}", "allow-faults": True}
+    with pytest.raises(UsageError, match="restart that node as it ran  # @3s"):
+        check_faults(resolve("bench", {**flags, "faults": "kill leader @1s for 2s"}, {}).settings)
 
 
 async def test_a_drill_that_would_cost_the_quorum_says_that_it_waits_and_a_single_fault_that_writes_stop():

@@ -1,23 +1,28 @@
 """What a key may do to the user's local nodes without ``--allow-faults``, and nothing else may. On real processes."""
 
+import asyncio
+import itertools
 import socket
 import subprocess
 import sys
-import tempfile
 from contextlib import ExitStack
 from dataclasses import replace
 
 import psutil
 import pytest
 
+from confman_tui.core.errors import UsageError
 from confman_tui.faults.confirmation import preview_undo_all
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.external_nodes import ExternalNodes
 from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.injector import FaultInjector
+from confman_tui.faults.lifecycle import FaultDuration
 from confman_tui.features.drill.preview import preview_drill
+from confman_tui.session.running.preflight import check_signals
 from confman_tui.settings.faults.injection import SHARED_RESTART_WARNING, FaultInjectionMethods
 from confman_tui.settings.faults.kinds import FaultKind
+from confman_tui.settings.faults.schedule import parse
 from tests.support.odd_servers import free_port
 from tests.support.port_listener import answering_pid
 from tests.support.recording_nodes import view_of
@@ -166,16 +171,55 @@ def test_a_kill_drill_says_that_it_starts_the_node_as_it_ran(cluster):
     assert plan.commands[-1] == "restart that node as it ran"
 
 
-def test_a_kill_drill_warns_if_only_a_supervisor_could_start_the_node(cluster):
+def refusal_of(activity, injector):
+    """Return why a drill with this fault, or this schedule, does not begin; "" if it does."""
+    try:
+        if "@" in activity:
+            asyncio.run(check_signals(injector, [parse(activity)]))
+        else:
+            preview_drill(injector, activity, 2)
+    except (FaultRefusedError, UsageError) as error:
+        return str(error)
+    return ""
+
+
+KILLS_WITHOUT_END = ["kill", "kill leader @1s"]
+ENDINGS = [*KILLS_WITHOUT_END, "stop", "stop node:1 @1s", "kill follower @1s for 2s", "kill node:1 @1s until election"]
+HEADLESS = FaultInjectionMethods(signals=True)
+
+
+def test_drills_and_schedules_need_no_restart_command_for_a_node_that_can_be_started_as_it_ran(cluster):
+    cluster.start()
+    injector = cluster.injector(HEADLESS)
+    assert [refusal_of(activity, injector) for activity in ENDINGS] == [""] * len(ENDINGS)
+
+
+def test_no_drill_or_schedule_ends_a_node_that_would_stay_down(cluster):
     cluster.start(output=subprocess.PIPE)
-    assert "stays down" in preview_drill(cluster.injector(replace(DASHBOARD, signals=True)), "kill", 2).warning
+    injector = cluster.injector(HEADLESS)
+    for activity in [*ENDINGS, "pause node:1 @1s for 1s; kill step:1 @3s for 1s"]:
+        assert "(it writes to a pipe); give --restart-cmd" in refusal_of(activity, injector), activity
+    assert refusal_of("pause", injector) == ""
+    with pytest.raises(FaultRefusedError, match="left alone"):
+        injector.inject(KILL, cluster.node, "schedule", time_limit=FaultDuration(600.0))
+    assert cluster.process.poll() is None
+    with_command = cluster.injector(replace(HEADLESS, commands={RESTART: "start {port}"}))
+    assert refusal_of("kill leader @1s for 2s", with_command) == ""
 
 
-def test_a_kill_drill_is_refused_if_nothing_would_start_the_node(cluster):
-    with tempfile.TemporaryFile() as deleted:
-        cluster.start(output=deleted)
-    with pytest.raises(FaultRefusedError, match="the drill was not started"):
-        preview_drill(cluster.injector(replace(DASHBOARD, signals=True)), "kill", 2)
+def test_a_schedule_is_refused_if_none_of_its_nodes_has_a_process_here(cluster):
+    assert "no process listens" in refusal_of("kill leader @1s for 2s", cluster.injector(HEADLESS))
+
+
+def test_a_service_is_trusted_only_with_a_kill_that_has_no_planned_end(cluster, monkeypatch):
+    units = itertools.cycle(["etcd.service", ""])
+    monkeypatch.setattr("confman_tui.faults.own_processes.on_linux.service_unit", lambda _: next(units))
+    cluster.start(output=subprocess.PIPE)
+    injector = cluster.injector(HEADLESS)
+    assert [activity for activity in ENDINGS if not refusal_of(activity, injector)] == KILLS_WITHOUT_END
+    assert "unless its service starts it" in preview_drill(injector, "kill", 2).warning
+    injector.inject(KILL, cluster.node, "drill", time_limit=FaultDuration(600.0))
+    cluster.process.wait(DEADLINE_S)
 
 
 def test_the_dashboard_learns_with_the_kill_whether_it_can_start_the_node(cluster):

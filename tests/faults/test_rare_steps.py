@@ -48,11 +48,6 @@ def test_a_rolling_restart_shows_the_leader_last():
     assert lines[-1].endswith("the new leader goes last")
 
 
-def test_later_rounds_name_an_undo_that_is_impossible():
-    injector, _ = injector_of(methods=FaultInjectionMethods(signals=True))
-    assert preview_drill(injector, "kill", 2).commands[-1].startswith("# no restart: no --restart-cmd")
-
-
 def test_a_member_that_is_not_listed_is_left_alone():
     view = health.view_of("Lf?")
     with pytest.raises(FaultRefusedError, match="is not in --nodes: add it"):

@@ -16,11 +16,12 @@ import pytest
 
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.external_nodes import ExternalNodes
+from confman_tui.faults.local_process import ListeningProcess
 from confman_tui.faults.own_processes import on_macos, recording
 from confman_tui.faults.own_processes.on_linux import service_unit
 from confman_tui.faults.own_processes.one_time_flags import one_time_setting
 from confman_tui.faults.own_processes.recording import record_start
-from confman_tui.faults.own_processes.restarter import why_not_startable
+from confman_tui.faults.own_processes.way_back import way_back
 from confman_tui.settings.faults.injection import FaultInjectionMethods
 from tests.support.launches import write_program
 from tests.support.needed_programs import need
@@ -89,6 +90,14 @@ class Node:
         return [int(file.name.removeprefix("pid-")) for file in self.folder.glob("pid-*")]
 
 
+def way_back_of(pid):
+    return way_back(FaultInjectionMethods(signals=True), ListeningProcess(pid, "", "node", ("node",)))
+
+
+def why_not_startable(pid):
+    return way_back_of(pid).why_not
+
+
 def has_ended(process):
     with suppress(psutil.NoSuchProcess):
         return process.status() == psutil.STATUS_ZOMBIE
@@ -143,7 +152,12 @@ class TestOnMacos:
         with monkeypatch.context() as patch:
             patch.setenv("PATH", str(node.folder), prepend=":")
             patch.setattr(psutil.Process, "ppid", lambda process: 1)
-            assert why_not_startable(pid) == (f"it belongs to the launchd job {label}" if is_job else "")
+            way = way_back_of(pid)
+        assert (way.why_not, way.is_service) == (f"it belongs to the launchd job {label}" if is_job else "", is_job)
+
+    def test_output_that_goes_to_no_file_is_no_sign_of_a_service(self, node):
+        way = way_back_of(node.start(stdout=subprocess.PIPE))
+        assert (way.why_not, way.is_service) == ("its output does not go to a file", False)
 
     def test_a_program_that_was_built_after_the_start_is_refused(self, node):
         copy = shutil.copy2(sys.executable, node.folder / "program")
@@ -281,7 +295,8 @@ def test_a_program_that_is_replaced_before_or_after_the_kill_is_not_started(node
     ],
 )
 def test_what_cannot_be_repeated_is_known_before_the_kill(node, words, options, why):
-    assert why in why_not_startable(node.start(*words, **options))
+    way = way_back_of(node.start(*words, **options))
+    assert (why in way.why_not, way.is_service) == (True, False)
     node.kill()
     with pytest.raises(FaultRefusedError, match=why):
         node.control.restart(node.url)
@@ -342,10 +357,23 @@ def test_a_process_with_other_rights_is_refused(node, change, why):
         node.control.restart(node.url)
 
 
-def test_a_process_in_other_namespaces_is_refused(node):
+@pytest.mark.parametrize(
+    ("unit", "change", "why", "is_service"),
+    [
+        ("", "", "other namespaces", False),
+        ("vault.service", "", "the service vault.service", True),
+        ("containerd.service", "import encodings.idna; os.chroot('.')", "in a container", False),
+    ],
+)
+def test_a_process_in_other_namespaces_is_refused_and_a_container_is_no_service(
+    node, monkeypatch, unit, change, why, is_service
+):
     if not shutil.which("unshare") or subprocess.run(["unshare", "--uts", "true"], check=False).returncode:
         pytest.skip("no namespace can be made here")
-    assert "other namespaces" in why_not_startable(node.start(before=["unshare", "--uts"]))
+    units = iter([unit, ""])
+    monkeypatch.setattr("confman_tui.faults.own_processes.on_linux.service_unit", lambda _: next(units))
+    way = way_back_of(node.start(before=["unshare", "--uts"], variables={"THEN": change}))
+    assert (why in way.why_not, way.is_service) == (True, is_service)
 
 
 @pytest.mark.parametrize(

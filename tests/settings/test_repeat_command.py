@@ -149,11 +149,11 @@ def test_a_saved_command_names_the_commands_that_it_leaves_out():
 @pytest.mark.parametrize(
     ("flags", "faults_by_key", "needs"),
     [
-        ("", "kill leader @1s for 2s", "allow_faults restart_cmd"),
+        ("", "kill leader @1s for 2s", "allow_faults"),
         ("", "kill leader @1s", "allow_faults"),
         ("", "pause follower @1s for 2s", "allow_faults"),
         ("--restart-cmd 'run {port}'", "kill leader @1s for 2s", "allow_faults"),
-        ("--allow-faults", "stop leader @1s for 2s", "restart_cmd"),
+        ("--allow-faults", "stop leader @1s for 2s", ""),
         ("--allow-faults --restart-cmd 'run {port}'", "kill leader @1s for 2s", ""),
         ("--kill-cmd 'kill {port}'", "kill leader @1s for 2s", "restart_cmd yes"),
         ("--kill-cmd 'kill {port}' --yes", "kill leader @1s", ""),
@@ -173,7 +173,7 @@ def test_faults_by_key_on_the_users_nodes_are_accepted_with_what_is_said_to_add(
     ("flags", "needs"),
     [
         ("--fault kill", "allow_faults"),
-        ("--fault rolling-restart", "allow_faults restart_cmd"),
+        ("--fault rolling-restart", "allow_faults"),
         ("--fault pause", "allow_faults"),
         ("--fault kill --restart-cmd 'run {port}'", "allow_faults"),
     ],
@@ -208,7 +208,7 @@ def test_each_kind_of_run_in_the_dashboard_has_a_command_that_is_accepted_and_th
         ("--headless --demo -f shop.py -- --tags read", {}, "locust_arguments"),
         ("drill --demo -f shop.py -- Shopper", {}, "locust_arguments"),
         ("--headless --demo --scenario write-1u", {"CONFMAN_BENCH_LOCUST_ARGS": "--tags read"}, ""),
-        ("drill --kill-cmd 'kill {port}'", {}, "yes"),
+        ("drill --kill-cmd 'kill {port}' --restart-cmd 'run {port}'", {}, "yes"),
         (f"--headless {_OWN} --api-key k3y-0f-0urs", {}, "api_key"),
         (f"--headless {_OWN} --user me", {"CONFMAN_BENCH_PASSWORD": "pa55-0f-me"}, "password"),
         ("--headless --launch store.toml --launch-env DB_PASSWORD=abc", {}, "hidden_values"),

@@ -6,7 +6,7 @@ import shutil
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from confman_tui.faults.own_processes.start_record import NotStartableError, StartRecord, Stream, SupervisedError
+from confman_tui.faults.own_processes.start_record import NotStartableError, StartRecord, Stream
 
 _PASSED_DESCRIPTOR = re.compile(r"/(?:dev|proc/self)/fd/(?![12]\b)\d")
 """Matches a path to an inherited file descriptor other than standard output and error, as in
@@ -44,7 +44,7 @@ class Invocation:
             raise NotStartableError("it has overwritten its command line")
         texts = (*self.words, *self.variables.values())
         if "LISTEN_FDS" in self.variables or any(map(_PASSED_DESCRIPTOR.search, texts)):
-            raise SupervisedError("it was given open files or sockets by the process that started it")
+            raise NotStartableError("it was given open files or sockets by the process that started it")
         if self._has_left_its_folder():
             raise NotStartableError("it has changed its folder, and its command line has relative paths")
 

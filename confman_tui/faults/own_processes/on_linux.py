@@ -6,7 +6,7 @@ import resource
 import signal
 import stat
 import sys
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
 
@@ -16,9 +16,9 @@ from confman_tui.faults.own_processes.invocation import Invocation
 from confman_tui.faults.own_processes.start_record import (
     NO_STREAM,
     NotStartableError,
+    ServiceError,
     StartRecord,
     Stream,
-    SupervisedError,
 )
 
 _OWN = Path("/proc/self")
@@ -41,7 +41,7 @@ def read_invocation(pid: int) -> Invocation:
 
 def read_start(pid: int) -> StartRecord:
     if sys.platform != "linux":
-        raise SupervisedError("this system has no /proc")
+        raise NotStartableError("this system has no /proc")
     proc = Path("/proc", str(pid))
     status = _status(proc)
     _check_surroundings(proc, status)
@@ -78,17 +78,24 @@ def _check_surroundings(proc: Path, status: Mapping[str, str]) -> None:
     """Raise NotStartableError unless a process that this program starts would be where the node is, with its rights."""
     own = _status(_OWN)
     if status["Uid"] != own["Uid"]:
-        raise SupervisedError("it runs as another user")
+        raise NotStartableError("it runs as another user")
     if status["Gid"] != own["Gid"]:
-        raise SupervisedError("it runs with another group than this program")
-    shared = [*(f"ns/{name}" for name in _NAMESPACES if (_OWN / "ns" / name).exists()), "root"]
-    if not all((proc / name).samefile(_OWN / name) for name in shared):
-        raise SupervisedError("it runs in a container, or in other namespaces than this program")
+        raise NotStartableError("it runs with another group than this program")
     unit, own_unit = (service_unit((each / "cgroup").read_text(errors="replace")) for each in (proc, _OWN))
-    if unit and unit != own_unit:
-        raise SupervisedError(f"it belongs to the service {unit}")
+    # A hardened service has some namespaces of its own. A container may be in its engine's service, but also has its
+    # own root folder and pids.
+    if unit and unit != own_unit and _shares_with_this_program(proc, ["pid"]):
+        raise ServiceError(f"it belongs to the service {unit}")
+    if not _shares_with_this_program(proc, _NAMESPACES):
+        raise NotStartableError("it runs in a container, or in other namespaces than this program")
     if unit != own_unit:
         raise NotStartableError(f"it would become a part of this program's service, {own_unit}")
+
+
+def _shares_with_this_program(proc: Path, namespaces: Sequence[str]) -> bool:
+    """Return whether the process has this program's root folder, and is in the same ``namespaces``."""
+    links = [f"ns/{name}" for name in namespaces if (_OWN / "ns" / name).exists()]
+    return all((proc / link).samefile(_OWN / link) for link in (*links, "root"))
 
 
 def _input(proc: Path, parent: str, invocation: Invocation) -> Stream:
@@ -100,7 +107,7 @@ def _input(proc: Path, parent: str, invocation: Invocation) -> Stream:
         return Stream(os.fsencode(link.readlink()))
     invocation.check_needs_no_input()
     if link.is_fifo() and _writes_to(parent, link):
-        raise SupervisedError(f"pid {parent} started it, and controls it through a pipe")
+        raise NotStartableError(f"pid {parent} started it, and controls it through a pipe")
     return NO_STREAM
 
 
@@ -119,7 +126,7 @@ def _output(link: Path) -> Stream:
     if stat.S_ISCHR(found.st_mode):
         raise NotStartableError("it writes to a terminal", has_terminal=True)
     if not stat.S_ISREG(found.st_mode):
-        raise SupervisedError(f"it writes to a {'socket' if stat.S_ISSOCK(found.st_mode) else 'pipe'}")
+        raise NotStartableError(f"it writes to a {'socket' if stat.S_ISSOCK(found.st_mode) else 'pipe'}")
     if not found.st_nlink:
         raise NotStartableError("its output file was deleted")
     return Stream(os.fsencode(link.readlink()), stat.S_IMODE(found.st_mode))

@@ -15,9 +15,9 @@ from confman_tui.faults.own_processes.invocation import Invocation
 from confman_tui.faults.own_processes.start_record import (
     NO_STREAM,
     NotStartableError,
+    ServiceError,
     StartRecord,
     Stream,
-    SupervisedError,
 )
 
 _JOB_VARIABLE = "XPC_SERVICE_NAME"
@@ -35,16 +35,16 @@ def read_invocation(pid: int) -> Invocation:
 def read_start(pid: int) -> StartRecord:
     process = psutil.Process(pid)
     if process.uids() != psutil.Process().uids():
-        raise SupervisedError("it runs as another user")
+        raise NotStartableError("it runs as another user")
     if process.gids() != psutil.Process().gids():
-        raise SupervisedError("it runs with another group than this program")
+        raise NotStartableError("it runs with another group than this program")
     invocation = read_invocation(pid)
     if not (invocation.variables and process.exe()):  # a protected program's environment reads as empty
         raise psutil.AccessDenied(pid)
     if label := _launchd_job(process, invocation.variables):
-        raise SupervisedError(f"it belongs to the launchd job {label}")
+        raise ServiceError(f"it belongs to the launchd job {label}")
     if any(word.startswith("confman_tui.") for word in invocation.words):  # a demo node, whose pipe is not shown
-        raise SupervisedError(f"pid {process.ppid()} started it, and controls it through a pipe")
+        raise NotStartableError(f"pid {process.ppid()} started it, and controls it through a pipe")
     program = Path(process.exe())
     # The file that it runs can't be examined, only the one that is at its path now.
     if not program.is_file() or program.stat().st_mtime > process.create_time() + _START_TIME_TOLERANCE_S:
@@ -62,8 +62,7 @@ def _streams(process: psutil.Process, invocation: Invocation) -> tuple[Stream, S
     if STDOUT not in files or STDERR not in files:
         # psutil lists the terminals only once, and so would miss a window that was opened later.
         terminal = output_of_tool("ps", "-o", "tty=", "-p", str(process.pid)).strip("? \n")
-        error_class = NotStartableError if terminal else SupervisedError
-        raise error_class("its output does not go to a file", has_terminal=bool(terminal))
+        raise NotStartableError("its output does not go to a file", has_terminal=bool(terminal))
     if STDIN not in files:
         invocation.check_needs_no_input()
     return files.get(STDIN, NO_STREAM), files[STDOUT], files[STDERR]

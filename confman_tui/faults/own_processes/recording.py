@@ -10,7 +10,7 @@ import psutil
 from confman_tui.core.machine.processes import PROCESS_ERRORS
 from confman_tui.faults.own_processes.invocation import Invocation, file_version
 from confman_tui.faults.own_processes.one_time_flags import one_time_setting
-from confman_tui.faults.own_processes.start_record import NotStartableError, StartRecord, SupervisedError
+from confman_tui.faults.own_processes.start_record import NotStartableError, StartRecord
 
 if sys.platform == "linux":
     from confman_tui.faults.own_processes.on_linux import read_invocation, read_start
@@ -23,7 +23,7 @@ def record_start(pid: int) -> StartRecord:
     try:
         record = read_start(pid)
     except PermissionError, psutil.AccessDenied:
-        raise SupervisedError("the system does not show how it was started") from None
+        raise NotStartableError("the system does not show how it was started") from None
     except (*PROCESS_ERRORS, KeyError):
         raise NotStartableError("its process can't be read any more") from None
     check_startable(record)

@@ -18,8 +18,9 @@ from confman_tui.core.supervision import start_thread
 from confman_tui.core.text.untrusted import printable_line
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.local_process import ListeningProcess, accepts_connections, find_listener
-from confman_tui.faults.own_processes.recording import check_startable, find_twin, record_start
+from confman_tui.faults.own_processes.recording import check_startable, find_twin
 from confman_tui.faults.own_processes.start_record import NotStartableError, StartOutcome, StartRecord
+from confman_tui.faults.own_processes.way_back import WayBack
 
 STARTER_MODULE = "confman_tui.faults.own_processes.starter"
 _STARTER_TIMEOUT_S = 10.0
@@ -36,23 +37,8 @@ class StartedProcess(NamedTuple):
         return still_runs(self.pid, self.identity) is False if self.identity else not exists(self.pid)
 
 
-def _refusal_text(error: NotStartableError) -> str:
-    return f"{printable_line(str(error))}; start it again {'in its terminal' if error.has_terminal else 'yourself'}"
-
-
-def why_not_startable(pid: int) -> str:
-    """Return a clause that says why this process could not be started again after a kill; empty if it could."""
-    try:
-        record_start(pid)
-    except NotStartableError as error:
-        return printable_line(str(error))
-    return ""
-
-
-def start_caveat_of(process: ListeningProcess) -> str:
-    """Return a sentence on what the process needs besides a start, or ""."""
-    is_vault = Path(process.arguments[0]).name in ("vault", "bao")
-    return "It starts sealed, unless it has auto-unseal." if is_vault else ""
+def _refusal_text(why: str, has_terminal: bool) -> str:
+    return f"{why}; start it again {'in its terminal' if has_terminal else 'yourself'}"
 
 
 def why_not_startable_now(node: str, record: StartRecord) -> str:
@@ -62,7 +48,7 @@ def why_not_startable_now(node: str, record: StartRecord) -> str:
     try:
         check_startable(record)
     except NotStartableError as error:
-        return _refusal_text(error)
+        return _refusal_text(printable_line(str(error)), error.has_terminal)
     twin = find_twin(record)
     return "" if twin is None else f"it runs already, as pid {twin}"
 
@@ -82,12 +68,9 @@ class Restarter:
         self._starts: list[threading.Thread] = []
         self._closed = threading.Event()
 
-    def remember(self, node: str, pid: int) -> None:
-        """Read how the node's process runs. Call this before the signal."""
-        try:
-            self._records[node] = record_start(pid)
-        except NotStartableError as error:
-            self._records[node] = _refusal_text(error)
+    def remember(self, node: str, way: WayBack) -> None:
+        """Keep how the node's process runs, which must be read before the signal."""
+        self._records[node] = way.record or _refusal_text(way.why_not, way.has_terminal)
 
     def record_of(self, node: str) -> StartRecord | None:
         record = self._records.get(node)

@@ -13,8 +13,8 @@ class NotStartableError(Exception):
         self.has_terminal = has_terminal
 
 
-class SupervisedError(NotStartableError):
-    """The reason is a sign that something else may start the process again, such as systemd or a container's engine."""
+class ServiceError(NotStartableError):
+    """The process belongs to a service of systemd or launchd, which may start it again."""
 
 
 class Stream(msgspec.Struct, frozen=True):

@@ -3,18 +3,20 @@
 from dataclasses import replace
 
 from confman_tui.core.text.numbers import plural_s
-from confman_tui.core.text.untrusted import printable_line
-from confman_tui.faults.confirmation import check_possible_targets, command_template
+from confman_tui.faults.confirmation import (
+    START_AS_IT_RAN_LINE,
+    check_possible_targets,
+    command_template,
+    require_way_back,
+)
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.injector import FaultInjector, FaultPlan
-from confman_tui.faults.own_processes.start_record import SupervisedError
+from confman_tui.faults.own_processes.way_back import WayBack
 from confman_tui.faults.power_cut import preview_power_cut
 from confman_tui.settings.faults.kinds import (
-    PAST_TENSE,
     POWER_CUT,
     ROLLING_RESTART,
     UNDONE_BY,
-    FaultKind,
     fault_kind_of_drill,
 )
 
@@ -35,7 +37,8 @@ def preview_drill(injector: FaultInjector, fault: str, rounds: int) -> FaultPlan
         return preview_power_cut(injector, kind)
     targets = restart_order(injector) if fault == ROLLING_RESTART else [view.leader]
     plans = [injector.preview(kind, node, is_round=True) for node in targets]
-    starts_as_it_ran = _check_starts(injector, kind)
+    ways_back = require_ways_back(injector, fault, accepts_service=True)
+    starts_as_it_ran = any(way.record is not None for way in ways_back)
     lines: list[str] = []
     for plan in plans:
         lines += plan.commands
@@ -44,9 +47,8 @@ def preview_drill(injector: FaultInjector, fault: str, rounds: int) -> FaultPlan
     elif rounds > 1:
         lines.append(f"# then {rounds - 1} more time{plural_s(rounds - 1)}, for the leader at that time:")
         lines.append(command_template(injector.fault_methods, kind))
-        undo = UNDONE_BY[kind]
         lines.append(
-            f"{undo} that node as it ran" if starts_as_it_ran else command_template(injector.fault_methods, undo)
+            START_AS_IT_RAN_LINE if starts_as_it_ran else command_template(injector.fault_methods, UNDONE_BY[kind])
         )
 
     warning = plans[0].warning
@@ -54,22 +56,25 @@ def preview_drill(injector: FaultInjector, fault: str, rounds: int) -> FaultPlan
         of_any_node = check_possible_targets(injector, kind, view.membership.endpoints)
         further = [text for text in of_any_node if text not in warning]
         warning = " ".join([warning, *further]).strip()
-    if kind.ends_process and injector.fault_methods.why_unsupported(FaultKind.RESTART) and not starts_as_it_ran:
-        warning += f" The {PAST_TENSE[kind]} node stays down, and the drill ends, unless something else starts it."
-    return replace(plans[0], commands=tuple(lines), warning=warning)
+    if any(way.is_service for way in ways_back):
+        warning += " A killed node stays down, and the drill ends, unless its service starts it."
+    return replace(plans[0], commands=tuple(lines), warning=warning.strip())
 
 
-def _check_starts(injector: FaultInjector, kind: FaultKind) -> bool:
-    """Return whether a drill can start each voter that it may kill again as it ran. Raises FaultRefusedError if nothing
-    else would start one either."""
-    external = injector.external_nodes
-    if external is None or not injector.starts_as_it_ran_after(kind):
-        return False
-    starts_all = True
-    for node in filter(None, (member.endpoint for member in injector.log.view.membership.voters)):
-        error = external.start_error(node)
-        if error is not None and not isinstance(error, SupervisedError):
-            problem = f"{injector.short_name(node)} could not be started again ({printable_line(str(error))})"
-            raise FaultRefusedError(f"the drill was not started: {problem}; give --restart-cmd, or choose pause")
-        starts_all = starts_all and error is None
-    return starts_all
+def possible_targets(injector: FaultInjector, fault: str) -> list[str]:
+    """Return the members that a drill may hit. Any voter may come to lead, and a rolling restart hits learners too."""
+    membership = injector.log.view.membership
+    members = membership.members if fault == ROLLING_RESTART else membership.voters
+    return [member.label for member in members]
+
+
+def require_ways_back(injector: FaultInjector, fault: str, *, accepts_service: bool) -> list[WayBack]:
+    """Return how the nodes that a drill may end are started again. Raises FaultRefusedError if one would stay down."""
+    kind = fault_kind_of_drill(fault)
+    if not kind.ends_process:
+        return []
+    nodes = [node for node in possible_targets(injector, fault) if node in injector.log.view.membership.endpoints]
+    try:
+        return require_way_back(injector, kind, nodes, accepts_service=accepts_service)
+    except FaultRefusedError as error:
+        raise FaultRefusedError(f"the drill was not started: {error}") from None

@@ -7,12 +7,11 @@ from confman_tui.faults.external_nodes import ExternalNodes
 from confman_tui.faults.injector import HANGING_CLIENTS_WARNING, FaultInjector, FaultPlan
 from confman_tui.faults.local_process import ListeningProcess
 from confman_tui.faults.own_processes.permit import FaultPermit
-from confman_tui.faults.own_processes.restarter import start_caveat_of, why_not_startable
 from confman_tui.faults.quorum import why_never_safe
-from confman_tui.features.drill.preview import preview_drill
+from confman_tui.features.drill.preview import possible_targets, preview_drill, require_ways_back
 from confman_tui.presentation.tables.health_tables import health_tone, health_word, is_only_catching_up
 from confman_tui.settings.faults.injection import SHARED_RESTART_WARNING
-from confman_tui.settings.faults.kinds import POWER_CUT, ROLLING_RESTART, FaultKind, fault_kind_of_drill
+from confman_tui.settings.faults.kinds import POWER_CUT, FaultKind, fault_kind_of_drill
 
 _LINE_CHARS = 66
 """A process gets one line of the dialog, so that a large cluster fits."""
@@ -28,29 +27,32 @@ def drill_question(injector: FaultInjector, fault: str, rounds: int) -> FaultPla
     except FaultRefusedError:
         if injector.fault_methods.why_drill_unsupported(fault):
             raise
-    # --allow-faults also allows a drill on nodes that only something else can start, such as a supervisor.
+    # --allow-faults also allows a drill on nodes that only their service can start.
     return preview_drill(injector, fault, rounds)
 
 
 def _plan_with_permit(injector: FaultInjector, external: ExternalNodes, fault: str) -> FaultPlan:
     kind = fault_kind_of_drill(fault)
-    membership = injector.log.view.membership
-    if why := why_never_safe(membership, "a drill"):
+    view = injector.log.view
+    if why := why_never_safe(view.membership, "a drill"):
         raise FaultRefusedError(why)
+    if view.leader is None:
+        raise FaultRefusedError(f"the drill was not started: {view.why_no_leader}")
 
-    # Any voter may come to lead, and a rolling restart hits the learners too.
-    members = membership.members if fault == ROLLING_RESTART else membership.voters
     processes: dict[str, ListeningProcess] = {}
     warnings: list[str] = []
-    for member in members:
-        node = member.label
+    for node in possible_targets(injector, fault):
         try:
             injector.check_key_fault(kind, node)
             warnings.append(injector.check_signal(kind, node))
             processes[node] = external.process_of(node)
-            warnings.append(_check_undo(injector, kind, processes[node]))
         except FaultRefusedError as error:
             raise FaultRefusedError(f"No drill, because of {injector.short_name(node)}: {error}") from None
+    warnings += [way.caveat for way in require_ways_back(injector, fault, accepts_service=False)]
+    if not kind.ends_process:
+        warnings.append(HANGING_CLIENTS_WARNING)
+    elif injector.fault_methods.is_shared(FaultKind.RESTART):
+        warnings.append(SHARED_RESTART_WARNING)
 
     if injector.fault_methods.signals:
         lines = [f"SIG{kind.traits.signal} goes to whichever process has a node's port, which now is:"]
@@ -62,18 +64,6 @@ def _plan_with_permit(injector: FaultInjector, external: ExternalNodes, fault: s
     warning = " ".join(dict.fromkeys(filter(None, warnings)))
     permit = FaultPermit(kind, processes)
     return FaultPlan("", kind, needs_confirmation=True, warning=warning, commands=tuple(lines), permit=permit)
-
-
-def _check_undo(injector: FaultInjector, kind: FaultKind, process: ListeningProcess) -> str:
-    """Raise FaultRefusedError if ``r`` could not bring the node back. Return a warning, or ""."""
-    methods = injector.fault_methods
-    if not kind.ends_process:
-        return HANGING_CLIENTS_WARNING
-    if not methods.starts_as_it_ran:
-        return SHARED_RESTART_WARNING if methods.is_shared(FaultKind.RESTART) else ""
-    if why := why_not_startable(process.pid):
-        raise FaultRefusedError(f"it could not be started again ({why}); give --restart-cmd, or choose pause")
-    return start_caveat_of(process)
 
 
 def _undo_lines(injector: FaultInjector, kind: FaultKind, nodes: list[str]) -> list[str]:

@@ -5,7 +5,12 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from confman_tui.core.errors import UsageError
-from confman_tui.faults.confirmation import check_possible_targets, confirmation_required_error, schedule_commands
+from confman_tui.faults.confirmation import (
+    check_possible_targets,
+    confirmation_required_error,
+    require_way_back,
+    schedule_commands,
+)
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.injector import FaultInjector
 from confman_tui.faults.quorum import why_never_safe
@@ -73,7 +78,7 @@ async def preflight(
         warnings[_check_connections(session, plan, faults)] = None
     if any(schedules) and cluster.incidents.injector.fault_methods.injects_by_command and not settings.yes:
         raise _unconfirmed_commands_error(session, schedules)
-    for warning in await _check_signals(cluster.incidents.injector, schedules):
+    for warning in await check_signals(cluster.incidents.injector, schedules):
         warnings[warning] = None
     warnings[_shared_restart_warning(cluster.incidents.injector, schedules)] = None
     if not settings.read_only:
@@ -151,25 +156,34 @@ def _shared_restart_warning(injector: FaultInjector, schedules: Sequence[Schedul
     return SHARED_RESTART_WARNING if ends_a_process and injector.fault_methods.is_shared(FaultKind.RESTART) else ""
 
 
-def _possible_targets(injector: FaultInjector, step: FaultStep) -> list[str]:
+def _possible_targets(injector: FaultInjector, step: FaultStep, schedule: Schedule) -> tuple[str, ...]:
     """Return the node that the step names, or else all voters: any of them may have the step's role by then."""
     membership = injector.log.view.membership
+    if step.target_step is not None and not (earlier := schedule[step.target_step - 1]).peer:
+        return _possible_targets(injector, earlier, schedule)
     if step.node_number is not None:
-        return [membership.endpoints[step.node_number - 1]]
-    return [url for url in membership.endpoints if membership.votes([url])]
+        return (membership.endpoints[step.node_number - 1],)
+    return tuple(url for url in membership.endpoints if membership.votes([url]))
 
 
-async def _check_signals(injector: FaultInjector, schedules: Sequence[Schedule]) -> list[str]:
-    """Return what the schedules' signals may reach besides their nodes. Raises UsageError for a refusal."""
-    steps = {(step.kind, step.node_number): step for schedule in schedules for step in schedule}
+async def check_signals(injector: FaultInjector, schedules: Sequence[Schedule]) -> list[str]:
+    """Return the warnings about the schedules' signals. Raises UsageError for a refusal."""
+    # Each check looks up processes, so steps that are alike are checked once.
+    steps: dict[tuple[FaultKind, tuple[str, ...], bool], FaultStep] = {}
+    for schedule in schedules:
+        for step in schedule:
+            if step.kind is not None and injector.is_guarded(step.kind):
+                steps.setdefault((step.kind, _possible_targets(injector, step, schedule), step.has_end), step)
     warnings = []
-    for step in steps.values():
-        if step.kind is not None and injector.is_guarded(step.kind):
-            nodes = _possible_targets(injector, step)
-            try:
-                warnings += await asyncio.to_thread(check_possible_targets, injector, step.kind, nodes)
-            except FaultRefusedError as error:
-                raise UsageError(f"--faults: '{step}': {error}") from None
+    for (kind, nodes, has_end), step in steps.items():
+        try:
+            warnings += await asyncio.to_thread(check_possible_targets, injector, kind, nodes)
+            if injector.fault_methods.starts_as_it_ran_after(kind):
+                # A service would not keep to the step's end.
+                ways = await asyncio.to_thread(require_way_back, injector, kind, nodes, accepts_service=not has_end)
+                warnings += [f"--faults: '{step}' restarts its node. {way.caveat}" for way in ways if way.caveat]
+        except FaultRefusedError as error:
+            raise UsageError(f"--faults: '{step}': {error}") from None
     return warnings
 
 
@@ -179,7 +193,7 @@ def _check_schedule(injector: FaultInjector, schedule: Schedule) -> None:
     voters = [url for url in membership.endpoints if membership.votes([url])]
     for step in schedule:
         try:
-            for node in _possible_targets(injector, step) if step.kind is not None else ():
+            for node in _possible_targets(injector, step, schedule) if step.kind is not None else ():
                 injector.check_commands(FaultKind(step.verb), node)
         except FaultRefusedError as error:
             raise UsageError(f"--faults: '{step}': {error}") from None

@@ -33,11 +33,23 @@ def with_repeat_command(session: Session, run: ScenarioRun, result: ScenarioResu
     was_confirmed = session.confirmed_bytes or session.cluster.dataset.quota.is_confirmed
     if was_confirmed and not settings.yes and RepeatNeed.YES not in needs:
         needs.append(RepeatNeed.YES)
+    has_no_way_back = with_key_faults is not None and _has_ended_unstartable_node(session, faults_by_key)
+    if has_no_way_back and RepeatNeed.RESTART_CMD not in needs:
+        needs.append(RepeatNeed.RESTART_CMD)
     if faults_by_key and with_key_faults is None:
         needs.append(RepeatNeed.FAULTS_BY_KEY)
     if result.user_changes:
         needs.append(RepeatNeed.USERS_BY_KEY)
     return replace(result, reproduce=command, reproduce_needs=tuple(needs))
+
+
+def _has_ended_unstartable_node(session: Session, faults_by_key: list[FaultCycle]) -> bool:
+    """Return whether a key has signalled a node that could not be started as it ran, which a schedule would refuse."""
+    injector = session.cluster.incidents.injector
+    if (external := injector.external_nodes) is None:
+        return False
+    ended = [cycle.node for cycle in faults_by_key if injector.fault_methods.starts_as_it_ran_after(cycle.fault.kind)]
+    return any(external.restarter.why_never(node) for node in ended)
 
 
 def _settings_that_repeat(session: Session, run: ScenarioRun) -> Settings:

@@ -13,7 +13,6 @@ from confman_tui.core.text.numbers import name_list
 from confman_tui.settings.faults.kinds import (
     POWER_CUT,
     POWER_CUT_IS_LOCAL_TEXT,
-    ROLLING_RESTART,
     UNDONE_BY,
     FaultKind,
     fault_kind_of_drill,
@@ -218,6 +217,20 @@ class FaultInjectionMethods:
         """Whether a node that a signal has ended may be started again, with the command line that it had."""
         return (self.asks_user or self.signals) and FaultKind.RESTART not in self.commands
 
+    def starts_as_it_ran_after(self, kind: FaultKind) -> bool:
+        """Return whether this fault ends a process by a signal, and no command says how to start it again."""
+        return kind.ends_process and self.starts_as_it_ran and kind not in self.commands
+
+    def lacks_restart_command_after(self, kind: FaultKind) -> bool:
+        """Return whether this fault takes a command to end a node, and no command starts it again. For a signal, only
+        the node's process can tell whether ``--restart-cmd`` is needed."""
+        is_by_command = kind in self.commands or (self.injects_by_command and not self.signals)
+        return kind.ends_process and is_by_command and bool(self.why_unsupported(FaultKind.RESTART))
+
+    def with_restart_command(self, kind: FaultKind) -> list[FaultKind]:
+        """Return the kinds that need a flag if this fault is to be injected and undone."""
+        return [kind, FaultKind.RESTART] if self.lacks_restart_command_after(kind) else [kind]
+
     def is_shared(self, kind: FaultKind) -> bool:
         """Return whether the command for ``kind`` names no node, which only a restart command may do."""
         return kind is FaultKind.RESTART and kind in self.commands and not _PLACEHOLDER.search(self.commands[kind])
@@ -241,7 +254,7 @@ class FaultInjectionMethods:
           sees only byte streams, so it can cut or delay a link, but can't drop single messages. A launch that has no
           relay, or that has commands for its links, can have only the link faults for which it has a command.
         - The user's own cluster gets only what the user has provided for. ``--allow-faults`` allows signals, so
-          ``kill`` works, but ``restart`` still needs ``--restart-cmd``, and ``isolate`` needs a command too.
+          ``kill`` works, but ``isolate`` needs a command. So does ``restart``, except for a start as the node ran.
         """
         if not self.has_relay and kind not in self.commands and (kind.affects_links or kind is FaultKind.HEAL):
             if self.commands:
@@ -270,10 +283,8 @@ class FaultInjectionMethods:
         """Return a clause that says why a drill with this value of ``--fault`` can't run; empty if it can."""
         if fault == POWER_CUT and not self.is_local_cluster:
             return POWER_CUT_IS_LOCAL_TEXT
-        kinds = [fault_kind_of_drill(fault)]
-        if fault == ROLLING_RESTART:
-            kinds.append(FaultKind.RESTART)
-        return self.why_flags_are_missing(kinds) or self.why_unsupported(kinds[0])
+        kind = fault_kind_of_drill(fault)
+        return self.why_flags_are_missing(self.with_restart_command(kind)) or self.why_unsupported(kind)
 
     def why_flags_are_missing(self, kinds: Iterable[FaultKind]) -> str:
         """Return a clause that names every flag that the user's own cluster lacks for these faults, so that one

@@ -20,15 +20,15 @@ def check(schedule: Schedule, methods: FaultInjectionMethods, *, nodes: int, end
     if not methods.is_local_cluster:
         _check_one_node_stays(schedule, nodes)
     # Last, because adding the flags would not help with any of the above.
-    if why := methods.why_flags_are_missing(kind for step in schedule for kind in _kinds_of(step)):
+    if why := methods.why_flags_are_missing(kind for step in schedule for kind in _kinds_of(step, methods)):
         raise ScheduleError(why)
 
 
-def _kinds_of(step: FaultStep) -> list[FaultKind]:
-    """Return the step's fault, and the restart that ends it, if any."""
+def _kinds_of(step: FaultStep, methods: FaultInjectionMethods) -> list[FaultKind]:
+    """Return the step's fault and, if that takes a command, the restart that ends it."""
     if step.kind is None:
         return []
-    return [step.kind, FaultKind.RESTART] if step.kind.ends_process and step.has_end else [step.kind]
+    return methods.with_restart_command(step.kind) if step.has_end else [step.kind]
 
 
 def _check_means(step: FaultStep, methods: FaultInjectionMethods) -> None:

@@ -116,21 +116,15 @@ def test_the_question_lists_every_voters_process_and_touches_none(cluster):
     assert cluster.is_untouched()
 
 
-def test_one_voter_that_could_not_be_started_again_refuses_a_kill_but_no_pause(cluster):
+def test_one_follower_that_could_not_be_started_again_refuses_a_kill_but_no_pause(cluster):
     cluster.start_all(last_output=subprocess.PIPE)
-    injector = cluster.injector()
-    for fault in ("kill", "stop", "rolling-restart"):
-        with pytest.raises(FaultRefusedError, match=rf":{cluster.ports[2]}: .*\(it writes to a pipe\)"):
-            drill_question(injector, fault, 3)
-    assert drill_question(injector, "pause", 3).permit.kind is FaultKind.PAUSE
+    for methods in (DASHBOARD, replace(DASHBOARD, signals=True), FaultInjectionMethods(signals=True)):
+        injector = cluster.injector(methods)
+        for fault in ("kill", "stop", "rolling-restart"):
+            with pytest.raises(FaultRefusedError, match=rf":{cluster.ports[2]} could not .*\(it writes to a pipe\)"):
+                drill_question(injector, fault, 1)
+    assert drill_question(cluster.injector(), "pause", 3).permit.kind is FaultKind.PAUSE
     assert cluster.is_untouched()
-
-
-def test_with_the_flag_such_a_drill_runs_as_before_and_says_that_the_node_stays_down(cluster):
-    cluster.start_all(last_output=subprocess.PIPE)
-    plan = drill_question(cluster.injector(replace(DASHBOARD, signals=True)), "kill", 3)
-    assert plan.permit is None
-    assert "stays down" in plan.warning
 
 
 def test_only_the_dashboard_can_ask(cluster):

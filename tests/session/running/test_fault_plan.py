@@ -33,7 +33,7 @@ def test_another_cluster_than_the_demos_needs_more():
     wrong: list[tuple[str, Given, str]] = [
         ("pause leader @1s for 1s", {}, "needs --allow-faults"),
         ("pause node:4 @1s for 1s", {"allow-faults": True}, "no node 4, the cluster has 3 nodes"),
-        ("kill leader @1s for 1s", {"allow-faults": True}, "needs --restart-cmd;"),
+        ("kill leader @1s for 1s", {"allow-faults": True, "kill-cmd": "k {port}"}, "needs --restart-cmd;"),
         ("mute leader @1s for 1s", {"allow-faults": True}, "local clusters only"),
     ]
     for faults, more, said in wrong:
@@ -44,8 +44,9 @@ def test_another_cluster_than_the_demos_needs_more():
 @pytest.mark.parametrize(
     ("command", "given", "needed"),
     [
-        ("bench", {"faults": "kill leader @3s for 5s"}, ["allow-faults", "restart-cmd"]),
-        ("bench", {"faults": "pause leader @1s for 1s; stop leader @3s for 5s"}, ["allow-faults", "restart-cmd"]),
+        ("bench", {"faults": "kill leader @3s for 5s"}, ["allow-faults"]),
+        ("bench", {"faults": "pause leader @1s for 1s; stop leader @3s for 5s"}, ["allow-faults"]),
+        ("bench", {"faults": "stop leader @3s for 5s", "kill-cmd": "k {port}"}, ["stop-cmd", "restart-cmd"]),
         (
             "bench",
             {"faults": "kill leader @3s; isolate leader @5s for 1s"},
@@ -53,7 +54,8 @@ def test_another_cluster_than_the_demos_needs_more():
         ),
         ("bench", {"faults": "pause leader @1s for 1s", "kill-cmd": "k {port}"}, ["pause-cmd", "resume-cmd"]),
         ("bench", {"faults": "random:3", "seed": "2"}, ["allow-faults"]),
-        ("drill", {"fault": "rolling-restart"}, ["allow-faults", "restart-cmd"]),
+        ("drill", {"fault": "rolling-restart"}, ["allow-faults"]),
+        ("drill", {"kill-cmd": "k {port}"}, ["restart-cmd"]),
     ],
 )
 def test_the_first_refusal_names_every_missing_flag(command, given, needed):

@@ -105,7 +105,7 @@ def test_any_text_is_a_schedule_or_one_error(text):
         parse(text)
 
 
-def means_of(demo, allow, restart):
+def means_of(demo, allow, restart=True):
     return FaultInjectionMethods(demo, allow, {FaultKind.RESTART: "run {port}"} if restart else {})
 
 
@@ -116,11 +116,10 @@ def checked(
     ends_s=60,
     demo=True,
     allow=False,
-    restart=True,
 ):
     schedule = parse(text)
     assert isinstance(schedule, tuple)
-    check(schedule, means_of(demo, allow, restart), nodes=nodes, ends_s=ends_s)
+    check(schedule, means_of(demo, allow), nodes=nodes, ends_s=ends_s)
 
 
 @pytest.mark.parametrize(
@@ -156,7 +155,6 @@ def test_schedules_that_leave_a_majority_or_end_are_accepted(text):
         ("kill leader @1s", {"demo": False}, "needs --allow-faults"),
         ("isolate leader @1s for 1s", {"demo": False, "allow": True}, "needs --isolate-cmd and --heal-cmd;"),
         ("slow leader by 1s @1s", {"demo": False, "allow": True}, "on local clusters only"),
-        ("kill leader @1s for 2s", {"demo": False, "allow": True, "restart": False}, "needs --restart-cmd;"),
         ("kill leader @1s", {"nodes": 1}, "takes the cluster's only node"),
     ],
 )
