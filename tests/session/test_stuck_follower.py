@@ -5,12 +5,14 @@ import asyncio
 import pytest
 
 from confman_tui.cluster.health.model import Health
+from confman_tui.core.errors import ClusterError
 from confman_tui.faults.quorum import quorum_risk
 from confman_tui.features.drill.page.tables import recovery_table
 from confman_tui.features.drill.question import drill_warning
 from confman_tui.features.drill.result import DrillResult
+from confman_tui.features.drill.run import run_drill
 from confman_tui.presentation.tables.health_tables import health_tone, health_word
-from confman_tui.session.events import HealthChanged
+from confman_tui.session.events import HealthChanged, NoticeGiven
 from confman_tui.settings.faults.kinds import FaultKind
 from tests.support.plugins import MINIMAL
 from tests.support.simulation.cluster import SimulatedCluster
@@ -109,6 +111,34 @@ async def test_a_short_run_warns_of_the_stuck_follower():
     (finding,) = (finding for finding in ended.result.findings if finding.check == "end state")
     assert (finding.status, finding.nodes) == ("warning", cluster.urls[:1])
     assert "not applying the log" in ended.stdout
+
+
+DRILL = "drill --rounds 1 --users 1 --rate 20 --fault-cmd 'true {fault} {port}' --yes"
+
+
+@pytest.mark.usefixtures("few_keys")
+async def test_a_drill_names_a_node_that_is_in_the_way_at_once_and_writes_nothing():
+    async with RecordedFollowers("stuck") as cluster, open_session(DRILL, cluster) as (session, recorded):
+        cluster.start_writer()
+        await asyncio.sleep(15)
+        began = simulated_now()
+        with pytest.raises(ClusterError, match=r"a drill needs every node, and \S+ is not applying the log"):
+            await run_drill(session)
+        assert not session.cluster.dataset.seeded
+    (notice,) = (notice for notice in recorded.of(NoticeGiven) if "the drill waits" in notice.text)
+    assert notice.at - began < 1
+    assert notice.text.endswith("is not applying the log")
+
+
+@pytest.mark.heavy
+@pytest.mark.usefixtures("few_keys")
+async def test_a_drill_injects_nothing_beside_a_stuck_follower_that_only_its_load_reveals():
+    async with RecordedFollowers("stuck") as cluster:
+        cluster.start_writer()
+        ended = await run_command(DRILL, cluster)
+    (round_,) = ended.session.result.latest(DrillResult).rounds
+    assert round_.fault is None
+    assert round_.reason.endswith("is not applying the log")
 
 
 WITH_POSITIONS = """

@@ -32,6 +32,7 @@ from confman_tui.faults.report import (
     without_effect,
 )
 from confman_tui.features.drill.model import DrillRound
+from confman_tui.features.drill.obstacles import node_in_the_way
 from confman_tui.features.drill.result import DrillResult
 from confman_tui.features.drill.rules import WRITES_LAG_S, DrillPlan, drill_findings, nodes_down, why_not_steady
 from confman_tui.findings.statement import Statement
@@ -177,13 +178,15 @@ class _RoundRunner:
 
         Raises FaultRefusedError if the drill is stopped, the fault is refused, or waiting does not help. If n3 has
         crashed by itself, the round gives up once it has waited `DrillPlan.down_limit_s` (10 s) for n3, and sets
-        ``lost_node``. For any other obstacle, such as an uneven rate of writes, it waits `DrillPlan.steady_limit_s` (45
-        s by default).
+        ``lost_node``. The first round gives up as soon on a node that responds but is in the way, which only the load
+        may show (`DrillPlan.node_limit_s`). For any other obstacle, such as an uneven rate of writes or a node that is
+        slow to recover from an earlier round, it waits `DrillPlan.steady_limit_s` (45 s by default).
         """
         host = self._host
         plan = self._plan
         began = host.now()
         reported_at = began
+        unobstructed_at = began
         while not host.stopping:
             if not self._why_not_ready_to_inject():
                 target = "the next member" if plan.members else "all nodes" if plan.power_cut else "the leader"
@@ -196,11 +199,15 @@ class _RoundRunner:
                 host.tracker.inject(plan.kind, node, DRILL_NAME, time_limit=time_limit, permit=plan.permit)
                 return self._log.cycles[-1:]
             self.lost_node = self._node_down_too_long(began)
-            if self.lost_node or host.now() - began >= plan.steady_limit_s:
-                raise FaultRefusedError(f"no steady state within {host.now() - began:.0f} s: {why}")
+            obstacle = self._node_in_the_way()
+            if self.results or not obstacle or nodes_down(self._log.view):
+                unobstructed_at = host.now()
+            is_obstructed = host.now() - unobstructed_at >= plan.node_limit_s
+            if self.lost_node or is_obstructed or host.now() - began >= plan.steady_limit_s:
+                raise FaultRefusedError(f"no steady state within {host.now() - began:.0f} s: {obstacle or why}")
             if host.now() - reported_at >= _REPORT_WAIT_EVERY_S:
                 reported_at = host.now()
-                self._report_wait(self._members_that_do_not_work() or why)
+                self._report_wait(obstacle or why)
             await host.sleep(_CHECK_EVERY_S)
         raise FaultRefusedError("stopped")
 
@@ -209,14 +216,11 @@ class _RoundRunner:
             self._reported_wait = why
             self._host.round_waits(why)
 
-    def _members_that_do_not_work(self) -> str:
-        """Name the voters whose problems make a fault unsafe although the cluster is steady; "" if it is not steady, or
-        if no voter has a problem."""
-        if why_not_steady(self._log, self._writes, self._plan, self._host.now()):
-            return ""
-        members = self._log.health.assess(self._log.view).members
-        problems = (member for member in members if member.voter and member.endpoint and member.problem_text)
-        return "; ".join(f"{member.name} is {member.problem_text}" for member in problems)
+    def _node_in_the_way(self) -> str:
+        view = self._log.view
+        health = self._log.health
+        target = "" if view.leader is None else self._next_target_node()
+        return node_in_the_way(view, health.assess(view), health.node_names(view), target)
 
     def _next_target_node(self) -> str:
         leader = self._log.view.leader

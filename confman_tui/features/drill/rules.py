@@ -73,6 +73,11 @@ class DrillPlan:
     permit: FaultPermit | None = None
     """What the user has confirmed in the dashboard, in place of ``--allow-faults``."""
 
+    @property
+    def node_limit_s(self) -> float:
+        """How long a node that responds may be in the way of the first round."""
+        return max(self.down_limit_s, self.election_wait_s)
+
     def allowing_elections_of(self, seconds: float) -> DrillPlan:
         """Return the plan with each limit that an election can reach extended to ``seconds``."""
         return replace(

@@ -15,7 +15,7 @@ from confman_tui.checks.client_stall import ClientStall
 from confman_tui.clients.leader_requests import StoppedError, unless_stopped
 from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.cluster.injected_fault import Fault
-from confman_tui.cluster.states import STATE_TEXT
+from confman_tui.cluster.states import STATE_TEXT, ClusterView
 from confman_tui.core.errors import ClusterError, UsageError
 from confman_tui.core.event_loop import sleep_or_until_set
 from confman_tui.core.text.numbers import name_list, plural_s
@@ -27,6 +27,7 @@ from confman_tui.faults.own_processes.permit import FaultPermit
 from confman_tui.faults.quorum import why_never_safe
 from confman_tui.features.drill.events import DrillRoundEnded, DrillRoundWaits
 from confman_tui.features.drill.model import DrillRound
+from confman_tui.features.drill.obstacles import node_in_the_way
 from confman_tui.features.drill.preview import preview_drill, restart_order
 from confman_tui.features.drill.result import DrillResult
 from confman_tui.features.drill.rounds import run_rounds
@@ -73,7 +74,7 @@ async def run_drill_of_command(session: Session) -> None:
 async def run_drill(session: Session, warmup_s: float = 0.0, permit: FaultPermit | None = None) -> DrillResult | None:
     """Run the drill, with ``warmup_s`` seconds of warm-up before its first round, and write its files; None if it was
     stopped before it began. Raises UsageError for an impossible fault or user count, and ClusterError if there is no
-    leader, a node is down, or seeding fails."""
+    leader, a node does not work, or seeding fails."""
     load = session.settings.drill_scenario
     refuse_writes(session.settings.read_only, (load.name,))
     rate = session.settings.rate or load.rate
@@ -135,14 +136,17 @@ async def _plan_drill(session: Session, permit: FaultPermit | None) -> DrillPlan
             monitor.wait_for(lambda view: not nodes_down(view), NODES_UP_TIMEOUT_S), session.stops.activity, 0.0
         )
     leader = await session.cluster.wait_for_leader()
-    if leader is not None and session.cluster.local_cluster is not None:
-        # new nodes are not yet known to serve, so the preview would warn of a lost quorum
+    if leader is not None:
+        # Until then, a sound node is not known to work, and a stuck one is not known to be in the way.
         await monitor.wait_for_conclusive_health(session.stopping)
     if leader is None or session.stopping():
         return plan
     if down := nodes_down(monitor.view):
         which = name_list(f"{node.node} ({STATE_TEXT[node.state]})" for node in down)
         raise ClusterError(f"a drill needs every node, and it lacks {which}: bring it back first")
+    await _require_no_node_in_the_way(session, plan.node_limit_s)
+    if session.stopping():
+        return plan
     if settings.fault == ROLLING_RESTART:
         members = tuple(restart_order(injector))
         plan = replace(plan, rounds=len(members), members=members)
@@ -166,6 +170,23 @@ async def _plan_drill(session: Session, permit: FaultPermit | None) -> DrillPlan
             raise confirmation_required_error("This drill", preview.commands)
         session.notice("\n  ".join(("this drill runs, in this order:", *preview.commands)))
     return plan
+
+
+async def _require_no_node_in_the_way(session: Session, limit_s: float) -> None:
+    """Name a node that is in the way at once, and raise ClusterError unless it recovers within ``limit_s``, as one that
+    has just been started does."""
+    monitor = session.cluster.monitor
+    health = monitor.health.tracker
+
+    def problem_in(view: ClusterView) -> str:
+        return node_in_the_way(view, health.assess(view), health.node_names(view))
+
+    if not (problem := problem_in(monitor.view)):
+        return
+    session.notice(f"the drill waits up to {limit_s:g} s: {problem}", Level.WARNING)
+    await monitor.wait_for(lambda view: session.stopping() or not problem_in(view), limit_s)
+    if (problem := problem_in(monitor.view)) and not session.stopping():
+        raise ClusterError(f"a drill needs every node, and {problem}")
 
 
 class SessionDrillHost:
@@ -195,6 +216,13 @@ class SessionDrillHost:
         with self._recording:
             self._run.outcome = await load
         self._incidents.load_changed()
+
+    async def check_nodes_under_load(self, at_least_s: float, stop: asyncio.Event) -> None:
+        """Read the nodes' counters again, and wait for what they show. On Confman, only a second reading reveals a
+        follower that does not apply the log, and the regular one would come after the first fault."""
+        self._monitor.observer.scrape_all()
+        await sleep_or_until_set(at_least_s, stop)
+        await self._monitor.wait_for_conclusive_health(lambda: self.stopping)
 
     # -- DrillHost
 
@@ -254,7 +282,8 @@ async def _drill_under_load(
     try:
         # Whether the cluster is steady is judged by the last `steady_s` seconds of writes, so the load must fill those.
         # Before the load, the monitor's probe (small writes that detect downtime) alone could pass for a steady rate.
-        await sleep_or_until_set(warmup_s + plan.steady_s + LOAD_STARTUP_S, stop)
+        await sleep_or_until_set(warmup_s + LOAD_STARTUP_S + plan.steady_s / 2, stop)
+        await cluster.check_nodes_under_load(plan.steady_s / 2, stop)
         return await run_rounds(cluster, plan)
     finally:
         with contextlib.suppress(ClusterError):

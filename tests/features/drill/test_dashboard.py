@@ -119,6 +119,10 @@ async def test_a_drill_that_lacks_a_node_says_which(tmp_path):
         await board.emit(ClusterChanged(down, 0.0))
         await board.press("e")
         assert board.toasts() == ["A drill needs every node: :6200 is down; r brings it back."]
+        await board.emit(ClusterChanged(screen_story.view(board.clock.now, states={2: NodeState.NOT_READY}), 0.0))
+        await board.press("e")
+        assert board.toasts()[-1] == "A drill needs every node: :6300 is not ready."
+        await board.emit(ClusterChanged(down, 0.0))
         assert board.app.state.config is not None
         await board.emit(replace(board.app.state.config, demo=False, faults=ALL_FAULTS))
         await board.press("e")

@@ -342,6 +342,17 @@ async def test_a_node_that_is_down_ends_it_soon_and_is_named():
     assert "could not be checked" in drill_sentence(ended)
 
 
+@pytest.mark.parametrize(("wait_s", "limit_s"), [(0.0, 10), (12.0, 12)])
+async def test_the_first_round_gives_up_soon_on_a_node_that_is_in_the_way(wait_s, limit_s):
+    host = await warmed(SimulatedHost())
+    host.not_ready[NODES[2]] = 1e9
+    host.answer_again(NODES[2])
+    await host.sleep(1.0)
+    ended = await run_rounds(host, PLAN.allowing_elections_of(wait_s))
+    assert [round_.reason for round_ in ended.rounds] == [f"no steady state within {limit_s} s: :6300 is not ready"]
+    assert (host.faults, host.waits[0]) == ([], ":6300 is not ready")
+
+
 async def test_a_node_that_is_down_for_a_moment_is_waited_for():
     host = await warmed(SimulatedHost())
     host.down[NODES[2]] = FaultKind.KILL

@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Self, override
 
 from confman_tui.cluster.states import HEALTHY_STATES, NO_RESPONSE_STATES, STATE_TEXT, NodeState
+from confman_tui.features.drill.obstacles import node_in_the_way
 from confman_tui.results.tree import with_run
 from confman_tui.results.verdict import verdict_of
 from confman_tui.session.events import Event, FeatureEvent, Phase, PhaseChanged, RunAmended, ScenarioStarted
@@ -201,9 +202,9 @@ class DrillDashboard(DashboardFeature):
 def _obstacle_to_drill(state: UiState) -> Obstacle | None:
     """Return why no drill can start now, or None.
 
-    A drill takes the leader away, so it needs three voters and every node. If a node is missing, the text names the
-    key that brings it back only where this program can do that: the node has one of our faults, or is a node of the
-    demo or launched cluster that has ended by itself.
+    A drill takes the leader away, so it needs three voters, and every node must work. If a node is missing, the text
+    names the key that brings it back only where this program can do that: the node has one of our faults, or is a node
+    of the demo or launched cluster that has ended by itself.
     """
     config = state.config
     if config is not None and not config.faults:
@@ -222,4 +223,6 @@ def _obstacle_to_drill(state: UiState) -> Obstacle | None:
             way = f"; {shown_key('revive', state.keymap)} brings it back" if can_undo else ""
             absent = f"{state.names(node.node)} is {STATE_TEXT[node.state]}"
             return Obstacle(f"A drill needs every node: {absent}{way}.", f"needs every node: {absent}")
+    if state.view is not None and (problem := node_in_the_way(state.view, state.health, state.names)):
+        return Obstacle(f"A drill needs every node: {problem}.", f"needs every node: {problem}")
     return None
