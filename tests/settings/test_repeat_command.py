@@ -208,7 +208,7 @@ def test_each_kind_of_run_in_the_dashboard_has_a_command_that_is_accepted_and_th
         ("--headless --demo -f shop.py -- --tags read", {}, "locust_arguments"),
         ("drill --demo -f shop.py -- Shopper", {}, "locust_arguments"),
         ("--headless --demo --scenario write-1u", {"CONFMAN_BENCH_LOCUST_ARGS": "--tags read"}, ""),
-        ("drill --kill-cmd 'kill {port}' --restart-cmd 'run {port}'", {}, "yes"),
+        ("drill --kill-cmd 'kill {port}'", {}, "restart_cmd yes"),
         (f"--headless {_OWN} --api-key k3y-0f-0urs", {}, "api_key"),
         (f"--headless {_OWN} --user me", {"CONFMAN_BENCH_PASSWORD": "pa55-0f-me"}, "password"),
         ("--headless --launch store.toml --launch-env DB_PASSWORD=abc", {}, "hidden_values"),

@@ -13,6 +13,7 @@ from confman_tui.core.text.numbers import name_list
 from confman_tui.settings.faults.kinds import (
     POWER_CUT,
     POWER_CUT_IS_LOCAL_TEXT,
+    ROLLING_RESTART,
     UNDONE_BY,
     FaultKind,
     fault_kind_of_drill,
@@ -284,7 +285,10 @@ class FaultInjectionMethods:
         if fault == POWER_CUT and not self.is_local_cluster:
             return POWER_CUT_IS_LOCAL_TEXT
         kind = fault_kind_of_drill(fault)
-        return self.why_flags_are_missing(self.with_restart_command(kind)) or self.why_unsupported(kind)
+        # The API's single steps have a drill's settings too, and may leave a node down. So any other drill asks for the
+        # way back only when it is planned.
+        kinds = self.with_restart_command(kind) if fault == ROLLING_RESTART else [kind]
+        return self.why_flags_are_missing(kinds) or self.why_unsupported(kind)
 
     def why_flags_are_missing(self, kinds: Iterable[FaultKind]) -> str:
         """Return a clause that names every flag that the user's own cluster lacks for these faults, so that one

@@ -55,7 +55,7 @@ def test_another_cluster_than_the_demos_needs_more():
         ("bench", {"faults": "pause leader @1s for 1s", "kill-cmd": "k {port}"}, ["pause-cmd", "resume-cmd"]),
         ("bench", {"faults": "random:3", "seed": "2"}, ["allow-faults"]),
         ("drill", {"fault": "rolling-restart"}, ["allow-faults"]),
-        ("drill", {"kill-cmd": "k {port}"}, ["restart-cmd"]),
+        ("drill", {"fault": "rolling-restart", "stop-cmd": "s {port}"}, ["restart-cmd"]),
     ],
 )
 def test_the_first_refusal_names_every_missing_flag(command, given, needed):
