@@ -22,6 +22,7 @@ from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.fault_log import external_undo
 from confman_tui.faults.lifecycle import EFFECT_WITHIN_S, MAX_HOLD_UP_S, FaultCycle, FaultDuration
 from confman_tui.faults.node_recovery import NodeRecovery
+from confman_tui.faults.obstacles import node_in_the_way
 from confman_tui.faults.quorum import quorum_risk
 from confman_tui.faults.report import (
     cut_short,
@@ -32,7 +33,6 @@ from confman_tui.faults.report import (
     without_effect,
 )
 from confman_tui.features.drill.model import DrillRound
-from confman_tui.features.drill.obstacles import node_in_the_way
 from confman_tui.features.drill.result import DrillResult
 from confman_tui.features.drill.rules import WRITES_LAG_S, DrillPlan, drill_findings, nodes_down, why_not_steady
 from confman_tui.findings.statement import Statement

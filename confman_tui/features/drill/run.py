@@ -23,11 +23,11 @@ from confman_tui.elections.election import Election
 from confman_tui.faults.confirmation import confirmation_required_error
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.node_recovery import NodeRecovery
+from confman_tui.faults.obstacles import node_in_the_way
 from confman_tui.faults.own_processes.permit import FaultPermit
 from confman_tui.faults.quorum import why_never_safe
 from confman_tui.features.drill.events import DrillRoundEnded, DrillRoundWaits
 from confman_tui.features.drill.model import DrillRound
-from confman_tui.features.drill.obstacles import node_in_the_way
 from confman_tui.features.drill.preview import preview_drill, restart_order
 from confman_tui.features.drill.result import DrillResult
 from confman_tui.features.drill.rounds import run_rounds

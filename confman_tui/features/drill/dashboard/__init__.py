@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Self, override
 
 from confman_tui.cluster.states import HEALTHY_STATES, NO_RESPONSE_STATES, STATE_TEXT, NodeState
-from confman_tui.features.drill.obstacles import node_in_the_way
+from confman_tui.faults.obstacles import node_in_the_way
 from confman_tui.results.tree import with_run
 from confman_tui.results.verdict import verdict_of
 from confman_tui.session.events import Event, FeatureEvent, Phase, PhaseChanged, RunAmended, ScenarioStarted

@@ -4,7 +4,7 @@ import pytest
 
 from confman_tui.clients.shown_names import NodeNames
 from confman_tui.cluster.health.model import ClusterHealth, MemberEvidence, MemberHealth, Role
-from confman_tui.features.drill.obstacles import node_in_the_way
+from confman_tui.faults.obstacles import node_in_the_way
 from tests.support.health import URLS, view_of
 
 NAMES = NodeNames({url: f"n{number}" for number, url in enumerate(URLS, 1)})
