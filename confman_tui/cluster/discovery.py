@@ -8,7 +8,7 @@ from itertools import combinations
 
 from confman_tui.clients.addresses import host_of, is_loopback, normalise, port_of
 from confman_tui.clients.client import ClusterClient
-from confman_tui.clients.errors import NoLeaderError
+from confman_tui.clients.errors import NoLeaderError, UnreachableError
 from confman_tui.cluster.membership import Membership
 from confman_tui.core.errors import ClusterError, ConfmanTuiError, UsageError
 from confman_tui.core.event_loop import cancel_and_wait, start_task, successes_of
@@ -38,6 +38,8 @@ class _EndpointReport:
     is_balancer: bool = False
     lacks_leader: bool = False
     """Whether it gave no status, because it can't log anybody in."""
+    is_silent: bool = False
+    """Whether it was asked for its status, and nothing responded."""
 
     @property
     def cluster_identity(self) -> set[str]:
@@ -78,27 +80,36 @@ async def read_membership(
     )
     if unverified:
         reports = _with_possible_members(reports, endpoints, unverified)
-    membership = _membership_from_reports(reports)
-    candidates = discoverable(membership)
-    guessed = _guess_urls_on_same_port(membership)
+    certain = _certain_membership(reports)
+    candidates = discoverable(certain)
+    guessed = _guess_urls_on_same_port(certain)
     if discover is None:
-        return replace(membership, is_discoverable=0 < len(membership.unlisted) == len(candidates) + len(guessed))
+        is_discoverable = 0 < len(certain.unlisted) == len(candidates) + len(guessed)
+        return replace(_membership_from_reports(reports), is_discoverable=is_discoverable)
     if guessed:
         known = max(reports, key=_freshness_sort_key).endpoint
         candidates |= {url: guessed[url] for url in await discover(list(guessed), known)}
-    for report in await asyncio.gather(*(_query_endpoint(client, url, timeout_s) for url in candidates)):
+    tried = await asyncio.gather(*(_query_endpoint(client, url, timeout_s) for url in candidates))
+    responding = [report for report in tried if report.raft_id == candidates[report.endpoint].raft_id]
+    still_unlisted = _membership_from_reports([*reports, *responding]).unlisted
+    for report in tried:
         member = candidates[report.endpoint]
-        # An advertised URL counts even while its member is down, but not if something else responds there.
-        if report.raft_id == member.raft_id or (report.status is None and member.client_urls):
+        # An advertised URL counts even while its member is down, unless a given endpoint stands for that member.
+        if report in responding or (report.status is None and member.client_urls and member in still_unlisted):
             reports.append(report)
     return _membership_from_reports(reports)
+
+
+def _certain_membership(reports: Sequence[_EndpointReport]) -> Membership:
+    """Return the membership in which no silent endpoint is taken for a member that has another address."""
+    return _membership_from_reports([replace(report, is_silent=False) for report in reports])
 
 
 def _with_possible_members(
     reports: Sequence[_EndpointReport], endpoints: Sequence[str], unverified: Collection[str]
 ) -> list[_EndpointReport]:
     """Add an empty report for each of the ``unverified`` endpoints that the member list, if any, does not exclude."""
-    listed = _membership_from_reports(reports) if any(report.member_list for report in reports) else None
+    listed = _certain_membership(reports) if any(report.member_list for report in reports) else None
     possible = [
         _EndpointReport(url, error=f"no status from {url}")
         for url in unverified
@@ -171,8 +182,10 @@ async def _query_endpoint(client: ClusterClient, endpoint: str, timeout_s: float
                 await asyncio.gather(*(_read_member_list(client, report) for _ in range(BALANCER_PROBES)))
     except TimeoutError:
         report.error = f"no response from {endpoint} within {timeout_s:g} s"
+        report.is_silent = report.status is None
     except ClusterError as error:
         report.error = str(error)
+        report.is_silent = report.status is None and isinstance(error, UnreachableError)
     return report if isinstance(client.system, ListsMembers) else replace(report, error="")
 
 
@@ -257,7 +270,12 @@ def _assumed_membership(reports: Sequence[_EndpointReport], why_unreadable: str)
     proxies = tuple(report.endpoint for report in reports if report.status and report.status.proxy)
     if balancers and not why_unreadable:
         why_unreadable = "the system has none, and a load balancer hides the members"
-    return replace(Membership.assumed(endpoints, why_unreadable), proxies=proxies + balancers, balancers=balancers)
+    return replace(
+        Membership.assumed(endpoints, why_unreadable),
+        proxies=proxies + balancers,
+        balancers=balancers,
+        silent=tuple(report.endpoint for report in reports if report.is_silent),
+    )
 
 
 def _with_reported_learners(membership: Membership, reports: Sequence[_EndpointReport]) -> Membership:

@@ -56,7 +56,7 @@ def limitations(membership: Membership, *, names: Mapping[str, str] = MappingPro
             "are not checked; add them to --nodes"
         )
     elif unlisted := membership.unlisted:
-        remedy = f"add them to --nodes{membership.or_discover}"
+        remedy = membership.advice_on_unlisted
         yield (
             f"no endpoint for {len(unlisted)} of {len(membership.members)} members "
             f"({', '.join(member.label for member in unlisted)}), so their state and data are not checked; {remedy}"

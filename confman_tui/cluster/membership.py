@@ -5,6 +5,10 @@ the cluster lists. Neither contains the other: a user may name two nodes of thre
 them, by the Raft ID that an endpoint reports, or else by a URL that only one of the remaining members advertises.
 `cluster.discovery` makes the first one, and `observer.member_tracker` replaces it when the member list changes.
 
+An endpoint that has never responded is *silent*, and has reported no ID. If as many endpoints are silent as members are
+left over, those are the same servers. One such endpoint gets its member. Of several, only the count is known: their
+members stay without an endpoint, as `at_silent_endpoints`, because a fault's command must never get a guessed name.
+
 Invariants:
 
 - An endpoint has at most one member, and a member at most one endpoint.
@@ -20,9 +24,10 @@ and C may be down. If the next list lacks B, its endpoint stays, but is `removed
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 
-from confman_tui.clients.addresses import normalise
+from confman_tui.clients.addresses import host_of, is_loopback, normalise, port_of
 from confman_tui.clients.node_names import full_name
 from confman_tui.core.quorum import quorum_of
+from confman_tui.core.text.numbers import name_list
 from confman_tui.systems.members import MemberCount, MemberList, RaftMember
 
 
@@ -58,6 +63,8 @@ class Membership:
     """Whether all endpoints that named a leader at the start shared a cluster ID or a member list."""
     is_discoverable: bool = False
     """Whether ``--discover`` was not given, and has an address to try for each member without an endpoint."""
+    silent: tuple[str, ...] = ()
+    """The endpoints that the user gave, that have never responded, and that have no member yet."""
 
     @classmethod
     def assumed(cls, endpoints: Sequence[str], unreadable: str = "") -> Membership:
@@ -73,7 +80,8 @@ class Membership:
         ``rejoin``: whether removed members rejoin automatically on restart."""
         if node_list.count is not None:
             return self._with_count(node_list.count)
-        members = self._with_endpoints(node_list, raft_ids)
+        silent = [url for url in self.silent if url not in (*raft_ids, *self.proxies, *foreign)]
+        members = self._with_endpoints(node_list, raft_ids, silent)
         matched = {member.endpoint for member in members if member.endpoint}
         return Membership(
             self.endpoints,
@@ -85,6 +93,7 @@ class Membership:
             unidentified=self._unidentified_endpoints(matched, foreign),
             balancers=self.balancers,
             is_discoverable=self.is_discoverable,
+            silent=tuple(url for url in silent if url not in matched),
         )
 
     def _removed_endpoints(self, members: Sequence[RaftMember], matched: set[str]) -> tuple[str, ...]:
@@ -101,8 +110,14 @@ class Membership:
         still_unknown = set(unknown_before) - matched - set(self.proxies)
         return tuple(url for url in self.endpoints if url in still_unknown or url in foreign)
 
-    def _with_endpoints(self, node_list: MemberList, raft_ids: Mapping[str, str]) -> list[RaftMember]:
-        """Return the listed members: first those that match an endpoint, with it, then the others."""
+    def _with_endpoints(
+        self, node_list: MemberList, raft_ids: Mapping[str, str], silent: Sequence[str]
+    ) -> list[RaftMember]:
+        """Return the listed members: first those that match an endpoint, with it, then the others.
+
+        The best evidence comes first: a reported ID, an advertised URL, and then, for the ``silent`` endpoints, a
+        similar address, or being the only one left. A silent endpoint keeps the member that it has got in these ways.
+        """
         unmatched = {member.raft_id: replace(member, endpoint=None) for member in node_list.members}
         matched: dict[str, RaftMember] = {}
         # IDs come first: behind a port mapping, a member may advertise the URL at which we reach another one.
@@ -113,8 +128,25 @@ class Membership:
             advertising = [member for member in unmatched.values() if url in map(normalise, member.client_urls)]
             if url not in (*matched, *self.proxies) and len(advertising) == 1:
                 matched[url] = unmatched.pop(advertising[0].raft_id)
+        for url in silent:
+            member = self._only_member_near(url, node_list.members)
+            if url not in matched and member is not None and member.raft_id in unmatched:
+                matched[url] = unmatched.pop(member.raft_id)
+        for member in self.members if self.reported else ():
+            if member.endpoint and member.endpoint not in (*matched, *raft_ids) and member.raft_id in unmatched:
+                matched[member.endpoint] = unmatched.pop(member.raft_id)
+        left_over = [url for url in silent if url not in matched]
+        if len(left_over) == len(unmatched) == 1:
+            _, matched[left_over[0]] = unmatched.popitem()
         members = [replace(matched[url], endpoint=url) for url in self.endpoints if url in matched]
         return members + sorted(unmatched.values(), key=lambda member: (member.name, member.id))
+
+    def _only_member_near(self, url: str, members: Sequence[RaftMember]) -> RaftMember | None:
+        """Return the member whose address is similar to this endpoint, if no other member or endpoint is a rival."""
+        near = [member for member in members if _is_near(member, url)]
+        if len(near) != 1 or sum(_is_near(near[0], endpoint) for endpoint in self.endpoints) != 1:
+            return None
+        return near[0]
 
     def _with_count(self, count: MemberCount) -> Membership:
         """Return the membership with each endpoint as a possible voter, and a placeholder for each further member."""
@@ -161,9 +193,29 @@ class Membership:
         return quorum_of(self.voter_count)
 
     @property
-    def unlisted(self) -> tuple[RaftMember, ...]:
-        """The members without an endpoint, which can't be observed."""
+    def _without_endpoint(self) -> tuple[RaftMember, ...]:
         return tuple(member for member in self.members if member.endpoint is None)
+
+    @property
+    def at_silent_endpoints(self) -> tuple[RaftMember, ...]:
+        """The members that are at the `silent` endpoints, if it is only unknown which is at which."""
+        members = self._without_endpoint
+        return members if self.reported and len(members) == len(self.silent) else ()
+
+    @property
+    def unlisted(self) -> tuple[RaftMember, ...]:
+        """The members that no endpoint is known to lead to, and that therefore can't be observed."""
+        return () if self.at_silent_endpoints else self._without_endpoint
+
+    @property
+    def advice_on_unlisted(self) -> str:
+        """How to observe the `unlisted` members, as a clause. Some of them may be at the `silent` endpoints."""
+        if not (self.reported and self.silent):
+            return f"add them to --nodes{self.or_discover}"
+        silent = name_list(map(full_name, self.silent))
+        if len(self.silent) > len(self.unlisted):
+            return f"check the addresses {silent}, which don't respond and may include theirs"
+        return f"add those to --nodes that are not at {silent}, where nothing responds{self.or_discover}"
 
     @property
     def or_discover(self) -> str:
@@ -197,17 +249,33 @@ class Membership:
         return any(name in (member.raft_id, replace(member, endpoint=None).label) for member in self.members)
 
     def may_vote(self, endpoint: str) -> bool:
-        """Return False only if the endpoint is known to have no vote. An unmatched one may be any unlisted member."""
+        """Return False only if the endpoint is known to have no vote. An unmatched one may be any unmatched member."""
         if (member := self.member(endpoint)) is not None:
             return member.voter
-        return endpoint not in (*self.proxies, *self.removed) and any(member.voter for member in self.unlisted)
+        has_unmatched_voter = any(member.voter for member in self._without_endpoint)
+        return endpoint not in (*self.proxies, *self.removed) and has_unmatched_voter
 
     def votes(self, endpoints: Iterable[str]) -> int:
-        """Count the `voters` among these endpoints or `RaftMember.label` values."""
+        """Count the `voters` among these endpoints or `RaftMember.label` values. Of the `silent` endpoints, count only
+        as many as are certain to vote."""
         labels = set(endpoints)
-        return sum(member.label in labels for member in self.voters)
+        votes = sum(member.label in labels for member in self.voters)
+        if self.at_silent_endpoints:
+            learners = sum(not member.voter for member in self.at_silent_endpoints)
+            votes += max(0, len(labels.intersection(self.silent)) - learners)
+        return votes
 
     def spare_votes(self, up: Iterable[str]) -> int:
         """Return how many more voters may fail, at worst, if only the endpoints ``up`` work; negative if those may be
         no quorum."""
         return max(0, self.votes(up) - self.unidentified_non_voters) - self.quorum
+
+
+def _is_near(member: RaftMember, url: str) -> bool:
+    """Return whether the member advertises this URL with another name for the loopback address. A member that
+    advertises no URL, as on Consul, is near every URL on the host of its Raft address."""
+    if not member.client_urls:
+        raft_url = normalise(f"http://{member.address}")
+        return raft_url is not None and host_of(raft_url) == host_of(url)
+    advertised = filter(None, map(normalise, member.client_urls))
+    return is_loopback(url) and any(is_loopback(own) and port_of(own) == port_of(url) for own in advertised)

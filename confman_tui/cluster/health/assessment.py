@@ -303,6 +303,7 @@ def _member_findings(member: MemberHealth, has_leader: bool) -> Iterator[HealthF
             members=about,
             error=member.error,
             still_leads=member.role is Role.LEADER,
+            possible_names=member.possible_names,
             timed_out=member.timed_out,
             returns_errors=member.returns_errors,
         )

@@ -30,15 +30,23 @@ class Reachability:
     unreachable: Mapping[str, str] = field(default_factory=dict)
     """The reason, by endpoint."""
     unconfirmed: frozenset[str] = frozenset()
+    """The endpoints that a later report may confirm."""
     unmatched: tuple[LeaderContact, ...] = ()
-    """Unreachable followers that may be at any `unconfirmed` endpoint, or at none."""
+    """Unreachable followers that may be at any of the `suspects`, or at no endpoint."""
+    suspects: frozenset[str] = frozenset()
+    """The endpoints that may be `unmatched` followers. A later report won't tell."""
+
+    @property
+    def awaited(self) -> Reachability:
+        """The same without the doubts that no waiting removes."""
+        return replace(self, suspects=frozenset())
 
     def applied_to(self, member: MemberHealth) -> MemberHealth:
         """Return the member with its progress corrected: the log reaches only a follower that the leader reaches."""
         evidence = member.evidence
         if reason := self.unreachable.get(member.endpoint or ""):
             evidence = replace(evidence, progresses=False, leader_contact_error=reason)
-        elif member.endpoint in self.unconfirmed and evidence.progresses is not False:
+        elif member.endpoint in self.unconfirmed | self.suspects and evidence.progresses is not False:
             unobservable = tuple(sign for sign in evidence.unobservable if sign != "progresses")
             evidence = replace(evidence, progresses=None, unobservable=unobservable)
         return replace(member, evidence=evidence) if member.role is Role.FOLLOWER else member
@@ -126,4 +134,6 @@ def _match_by_count(
     ready = sum(node.ready for node in followers)
     if len(contacts) - len(failing) >= ready and len(failing) <= len(followers) - ready:
         return Reachability()  # only those fail that are known to be out of service
-    return Reachability(unconfirmed=frozenset(suspects), unmatched=failing)
+    if failing:
+        return Reachability(unmatched=failing, suspects=frozenset(suspects))
+    return Reachability(unconfirmed=frozenset(suspects))

@@ -127,6 +127,10 @@ class MemberHealth:
     evidence: MemberEvidence = MemberEvidence()
     own_name: str = ""
     """If this program chose ``name``: the name in the member list, or else the address. JSON and metrics have this."""
+    possible_names: tuple[str, ...] = field(default=(), kw_only=True)
+    """If the endpoint has never responded, and stands for one of some members: their names."""
+    is_vote_unknown: bool = field(default=False, kw_only=True)
+    """Whether ``voter`` only makes the count right, and may belong to another such endpoint."""
 
     @property
     def works(self) -> bool | None:
@@ -290,6 +294,8 @@ class ClusterHealth:
 
     def has_vote(self, member: MemberHealth) -> bool | None:
         """Return whether the member votes; None if the member list leaves that open. A leader always votes."""
+        if member.is_vote_unknown:
+            return None
         if not member.voter or member.role is Role.LEADER or not (self.unidentified_non_voters or self.size_unknown):
             return member.voter
         leader_is_only_voter = self.counted_voters == 1 and any(member.role is Role.LEADER for member in self.members)

@@ -8,7 +8,7 @@ from confman_tui.clients.poll_kind import ConnectionCheck
 from confman_tui.cluster.health.findings import of_members, of_setup, of_unobserved
 from confman_tui.cluster.health.findings.health_finding import HealthFinding, Severity
 from confman_tui.cluster.health.findings.of_cluster import AlarmRaised
-from confman_tui.cluster.health.model import MemberHealth
+from confman_tui.cluster.health.model import MemberHealth, as_sentence
 from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.states import ClusterView
 from confman_tui.systems.interface import line
@@ -131,7 +131,7 @@ def check_leader_identity(view: ClusterView) -> Iterator[HealthFinding]:
 def _without_endpoint_finding(members: Sequence[MemberHealth], membership: Membership) -> HealthFinding:
     unknown = [member for member in members if member.works is None]
     return of_unobserved.MembersWithoutEndpoint(
-        system_advice=f"Add them to --nodes{membership.or_discover}.",
+        system_advice=as_sentence(membership.advice_on_unlisted),
         known_through_peers=tuple(member.name for member in members if member.works is not None),
         unknown_non_voters=tuple(member.name for member in unknown if not member.voter),
         unknown_voters=tuple(member.name for member in unknown if member.voter),

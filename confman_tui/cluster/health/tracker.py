@@ -30,13 +30,14 @@ from confman_tui.cluster.health.cluster_progress import ClusterProgress
 from confman_tui.cluster.health.findings.health_finding import HealthFinding
 from confman_tui.cluster.health.findings.of_cluster import ClusterUnreachable, NoNodeResponds, OnlyErrorResponses
 from confman_tui.cluster.health.findings.of_unobserved import AllChecksRefused
-from confman_tui.cluster.health.leader_contacts import LeaderContacts, Reachability
+from confman_tui.cluster.health.leader_contacts import LeaderContacts
 from confman_tui.cluster.health.log_progress import LeadersLog
 from confman_tui.cluster.health.member_evidence import MemberAssessor
 from confman_tui.cluster.health.member_names import display_names
 from confman_tui.cluster.health.model import ClusterHealth, MemberHealth, Role, as_sentence
 from confman_tui.cluster.health.peer_links import with_links
 from confman_tui.cluster.health.reports import EndpointReports
+from confman_tui.cluster.health.silent_endpoints import each_server_once
 from confman_tui.cluster.health.unlisted_leader import CommandWithNode, unlisted_leader_finding
 from confman_tui.cluster.health.without_login import lost_quorum_finding
 from confman_tui.cluster.membership import Membership
@@ -183,6 +184,7 @@ class HealthTracker:
             service = self._service_after_failure(view)
             members, conflicts = self._assess_members(view, responding, leaders_log, may_serve=service.is_possible)
             reachability = self.leader_contacts.reachability(view, self._reports)
+            still_to_decide = [reachability.awaited.applied_to(member) for member in members]
             members = [reachability.applied_to(member) for member in members]
             movement = self.progress.movement(view, members, leaders_log)
             self.awaits_counters = movement.seems_still
@@ -212,7 +214,7 @@ class HealthTracker:
             health,
             tolerates_at_most=max(health.tolerates, health.tolerates_at_most - len(reachability.unmatched)),
             commits_per_s=commits_per_s if has_leader else None,
-            settled=not service.is_pending and self._is_settled(view, health, reachability),
+            settled=not service.is_pending and self._is_settled(view, replace(health, members=tuple(still_to_decide))),
             data_comparison=self.hash_comparison_text,
         )
 
@@ -244,7 +246,7 @@ class HealthTracker:
             member = assessor.of_endpoint(_as_follower_if_served(node, view) if may_serve else node)
             polled.append(_with_agreement(member, node, conflicts.get(member.name), member.name in suspects))
         unlisted = [assessor.without_endpoint(member, responding, polled) for member in view.membership.unlisted]
-        return self._with_links_between_voters([*polled, *unlisted], view.at), conflicts
+        return self._with_links_between_voters(each_server_once(view, polled, unlisted), view.at), conflicts
 
     def _with_links_between_voters(self, members: Sequence[MemberHealth], now: float) -> list[MemberHealth]:
         voters = [member for member in members if member.voter and member.role is not Role.DOWN]
@@ -283,10 +285,8 @@ class HealthTracker:
         hints = {url: reports.metrics_hint for url, reports in self._reports.items() if reports.metrics_hint}
         yield from rules.unobserved_findings(members, view.membership, hints)
 
-    def _is_settled(self, view: ClusterView, health: ClusterHealth, reachability: Reachability) -> bool:
+    def _is_settled(self, view: ClusterView, health: ClusterHealth) -> bool:
         """Return whether waiting for more evidence is pointless."""
-        if reachability.unmatched:
-            return True  # the leader itself reports a follower as unreachable
         if self.leader_contacts.awaits_first_report(view) or self.awaits_counters:
             return False
         return not self._awaits_evidence(view, health) or self._checks_stay_inconclusive(view)

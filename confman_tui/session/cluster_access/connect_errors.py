@@ -5,11 +5,11 @@ import os
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 
+from confman_tui.clients.addresses import normalise
 from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.discovery.diagnosis import Diagnosis, consul_lacks_leader, diagnose, etcd_leadership
 from confman_tui.clients.responses import error_of
 from confman_tui.clients.tls import TlsOptions, context_for
-from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.states import NO_RESPONSE_STATES, REFUSAL_STATES, ClusterView, NodeState
 from confman_tui.core.errors import ClusterError
 from confman_tui.settings import Settings
@@ -57,12 +57,19 @@ class WrongPortError(ClusterError):
     """An endpoint is a member's port for something else than clients. Even monitoring would only call it down."""
 
 
-def reject_raft_addresses(membership: Membership) -> None:
-    """Raise WrongPortError if an endpoint is the address at which a member speaks Raft, as Consul lists it."""
-    for member in membership.unlisted:
-        for endpoint in membership.unidentified:
-            if endpoint.partition("://")[2] == member.raft_id:
-                raise WrongPortError(f"{endpoint} is the Raft port of {member.name}: use its client port")
+def reject_raft_addresses(view: ClusterView) -> None:
+    """Raise WrongPortError if an endpoint is the address at which a member speaks Raft, as Consul lists it. A plug-in's
+    IDs may be client addresses instead: then a member advertises that address, or responds at it."""
+    members_by_id = {member.raft_id: member for member in view.membership.members}
+    errors = []
+    for node in view.nodes:
+        if (member := members_by_id.get(node.node.partition("://")[2])) is None:
+            continue
+        if node.last_answer is not None or node.node in map(normalise, member.client_urls):
+            return
+        errors.append(f"{node.node} is the Raft port of {member.name}: use its client port")
+    if errors:
+        raise WrongPortError(errors[0])
 
 
 async def _diagnose_nodes(settings: Settings, nodes: Sequence[str], expected_system: System | None) -> list[Diagnosis]:

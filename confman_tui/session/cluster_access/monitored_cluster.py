@@ -194,7 +194,7 @@ class MonitoredCluster:
         view = self.monitor.view
         now = self._clock()
         unidentified = self._errors_of_unidentified_nodes()
-        reject_raft_addresses(view.membership)
+        reject_raft_addresses(view)
         try:
             if self.local_cluster is None and not self.found.assumed:
                 odd = [node.node for node in view.nodes if node.state is NodeState.UNKNOWN_SYSTEM]

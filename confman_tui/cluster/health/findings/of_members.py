@@ -12,6 +12,13 @@ class MemberDown(HealthFinding, frozen=True, kw_only=True):
     problem: Problem = Problem.MEMBER_DOWN
     error: str
     still_leads: bool = False
+    possible_names: tuple[str, ...] = ()
+    """See `MemberHealth.possible_names`."""
+
+    def fitted_remedy(self) -> str:
+        if not self.possible_names:
+            return self.remedy
+        return f"It is probably {' or '.join(self.possible_names)}. {self.remedy}"
 
     def predicate(self, names: NodeNames) -> str:
         if self.returns_errors:
