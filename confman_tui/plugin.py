@@ -107,6 +107,8 @@ class FollowerContact:
     """The base URL that it advertises to clients."""
     problem: str = ""
     """Why the leader can't send it the log, such as a changed address; empty if it can."""
+    problem_s: float = 0.0
+    """For how many seconds the problem has shown, if it is reported only after a wait."""
 
 
 class Outcome(Enum):

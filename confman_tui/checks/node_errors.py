@@ -35,7 +35,7 @@ def repeated_errors_finding(record: HealthRecord) -> Finding | None:
             found.seconds,
             found.message,
             nodes=seen.nodes,
-            began_at=seen.first_at - found.seconds,
+            began_at=seen.first_at,
             ended_at=seen.statement.ended_at,
             subject=found.own_subject,
         )

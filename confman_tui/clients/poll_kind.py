@@ -1,6 +1,6 @@
 """How a request to a node ended, as far as the connection is concerned."""
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from enum import StrEnum
 
 TIMED_OUT = "timed out"
@@ -45,3 +45,6 @@ class ConnectionCheck:
     """Whether a single attempt has failed, so that the next one decides."""
     not_checked: str = ""
     """The lasting problem of this machine that prevents the check."""
+    since: float | None = field(default=None, compare=False)
+    """When the first of the failed attempts in a row began."""
+    not_checked_since: float | None = field(default=None, compare=False)

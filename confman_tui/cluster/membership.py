@@ -128,18 +128,27 @@ class Membership:
             advertising = [member for member in unmatched.values() if url in map(normalise, member.client_urls)]
             if url not in (*matched, *self.proxies) and len(advertising) == 1:
                 matched[url] = unmatched.pop(advertising[0].raft_id)
-        for url in silent:
-            member = self._only_member_near(url, node_list.members)
-            if url not in matched and member is not None and member.raft_id in unmatched:
-                matched[url] = unmatched.pop(member.raft_id)
-        for member in self.members if self.reported else ():
-            if member.endpoint and member.endpoint not in (*matched, *raft_ids) and member.raft_id in unmatched:
-                matched[member.endpoint] = unmatched.pop(member.raft_id)
+        for url, raft_id in self._presumed_ids(node_list, raft_ids, silent).items():
+            if url not in matched and raft_id in unmatched:
+                matched[url] = unmatched.pop(raft_id)
         left_over = [url for url in silent if url not in matched]
         if len(left_over) == len(unmatched) == 1:
             _, matched[left_over[0]] = unmatched.popitem()
         members = [replace(matched[url], endpoint=url) for url in self.endpoints if url in matched]
         return members + sorted(unmatched.values(), key=lambda member: (member.name, member.id))
+
+    def _presumed_ids(
+        self, node_list: MemberList, raft_ids: Mapping[str, str], silent: Sequence[str]
+    ) -> dict[str, str]:
+        """Return the Raft IDs of endpoints that have reported none: that of the member they had, or of one nearby."""
+        presumed = {}
+        for member in self.members:
+            if self.reported and member.endpoint and member.endpoint not in raft_ids:
+                presumed[member.endpoint] = member.raft_id
+        for url in silent:
+            if (near := self._only_member_near(url, node_list.members)) is not None:
+                presumed[url] = near.raft_id
+        return presumed
 
     def _only_member_near(self, url: str, members: Sequence[RaftMember]) -> RaftMember | None:
         """Return the member whose address is similar to this endpoint, if no other member or endpoint is a rival."""

@@ -152,10 +152,10 @@ def _collect_result(attempts: _NodeAttempts, poll: Poll) -> None:
         return
     attempts.own_problem_since = None
     attempts.failures = attempts.failures + 1 if attempt.error else 0
-    if attempts.failures > 1:
-        attempts.check = ConnectionCheck(error=attempt.error)
+    if attempts.failures > 1 and attempts.check is not None:
+        attempts.check = ConnectionCheck(error=attempt.error, since=attempts.check.since)
     else:
-        attempts.check = ConnectionCheck(in_doubt=True) if attempt.error else None
+        attempts.check = ConnectionCheck(in_doubt=True, since=attempts.started_at) if attempt.error else None
 
 
 def _record_own_problem(attempts: _NodeAttempts, problem: str, at: float) -> None:
@@ -163,7 +163,10 @@ def _record_own_problem(attempts: _NodeAttempts, problem: str, at: float) -> Non
     if attempts.own_problem_since is None:
         attempts.own_problem_since = at
     if at - attempts.own_problem_since >= UNCHECKED_AFTER_S:
-        attempts.check = replace(attempts.check or ConnectionCheck(), in_doubt=False, not_checked=problem)
+        check = attempts.check or ConnectionCheck()
+        attempts.check = replace(
+            check, in_doubt=False, not_checked=problem, not_checked_since=attempts.own_problem_since
+        )
 
 
 def _why_turned_away(response: httpx.Response) -> str:

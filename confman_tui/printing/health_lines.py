@@ -6,6 +6,7 @@ from confman_tui.cluster.health.model import ClusterHealth, Role
 from confman_tui.printing.event_line import EventLine, Topic
 from confman_tui.session.events import HealthChanged, Level
 
+_MIN_AGE_S = 1.0
 _PROBLEMS_LOGGED_BY_OTHER_EVENTS = (
     Problem.NO_QUORUM,
     Problem.NO_LEADER,
@@ -51,9 +52,15 @@ def responding_again_text(health: ClusterHealth) -> str:
     return f"{responding} of {len(polled)} nodes {'responds' if responding == 1 else 'respond'} again"
 
 
+def _age_text(finding: HealthFinding, now: float) -> str:
+    """Say when a finding began, if that was noticeably before its line."""
+    age_s = 0.0 if finding.began_at is None else now - finding.began_at
+    return f", since {age_s:.1f} s ago" if age_s >= _MIN_AGE_S else ""
+
+
 def health_line(event: HealthChanged, names: NodeNames, *, with_advice: bool = True) -> EventLine | None:
     raised, cleared = logged_health_changes(event)
-    sentences = "; ".join(finding.sentence(names) for finding in raised)
+    sentences = "; ".join(finding.sentence(names) + _age_text(finding, event.health.at) for finding in raised)
     texts = [f"{sentences}."] if raised else []
     if raised and with_advice:
         texts.append(names.in_quoted_text(raised[0].advice))

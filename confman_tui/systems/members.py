@@ -72,6 +72,8 @@ class LeaderContact:
     """Why the leader can't send it the log; empty if it can."""
     endpoint: str | None = None
     """The endpoint that is certain to be this follower."""
+    problem_s: float = 0.0
+    """For how many seconds the problem had shown when the leader was asked."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -54,7 +54,7 @@ def test_only_an_alarm_that_blocked_writes_warns_even_if_it_is_over():
 def test_a_member_that_refused_polls_warns_but_one_that_is_not_listed_does_not():
     refused = MemberRefusesPolls(members=("n1",), error="denies the poll")
     [said] = gray_failures(record_of(refused))
-    assert (said.word, said.members, said.ended_at) == ("polls refused", ("n1",), 1.0)
+    assert (said.word, said.members, said.ended_at) == ("polls refused", ("n1",), 2.0)
     assert list(gray_failures(record_of(NoVoterObserved()))) == []
     assert [said.word for said in gray_failures(record_of(ServingNotChecked()))] == ["serving not checked"]
 

@@ -97,6 +97,37 @@ def test_a_lasting_failure_is_found_and_a_brief_one_is_only_unknown(cluster, ove
     assert (cluster.run(3).findings, {cluster.risk(kind) for kind in kinds}) == ((), {""})
 
 
+@pytest.mark.parametrize(
+    ("overrides", "kind"),
+    [
+        ({"n3": SILENT}, "member_down"),
+        ({"n3": FAILS}, "member_stalled"),
+        ({"n3": STUCK}, "member_stalled"),
+        ({"n3": {"silent": True}}, "member_not_ready"),
+        ({"n3": {"peers": "0"}}, "link_down"),
+        ({"n1": FAILS, "n2": FAILS, "n3": FAILS}, "not_serving"),
+        ({"n1": FAILS, "n2": SILENT, "n3": SILENT}, "no_quorum"),
+        ({"n1": SILENT, "n2": FAILS, "n3": FAILS}, "no_leader"),
+        ({"n1": SILENT, "n2": SILENT, "n3": SILENT}, "unreachable"),
+        ({"n3": {"leader": "2"}}, "split_brain"),
+        ({"n3": {"lists": "0123"}}, "members_disagree"),
+        ({"n3": {"revision": 1}, "writes": 0}, "data_diverged"),
+    ],
+)
+def test_a_finding_begins_with_its_first_evidence(cluster, overrides, kind):
+    failed_at = cluster.now
+    finding = cluster.run(8, **overrides).findings[0]
+    assert finding.problem == kind
+    assert failed_at <= finding.began_at <= failed_at + 1  # the checks come once a second
+
+
+def test_a_lost_quorum_begins_with_the_failure_that_cost_it(cluster):
+    cluster.run(5, n3=SILENT)
+    failed_at = cluster.now
+    finding = cluster.run(5, n1=FAILS, n2=SILENT, n3=SILENT).findings[0]
+    assert (finding.problem, finding.began_at) == ("no_quorum", failed_at + 0.25)
+
+
 def test_no_fault_is_safe_while_the_evidence_is_unknown(cluster):
     health = cluster.run(1, n3=FAILS)
     assert (health.settled, health.tolerates, health.not_checked) == (False, 0, ("serves (n3)",))

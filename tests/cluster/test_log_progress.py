@@ -83,6 +83,7 @@ def test_a_follower_that_stands_still_is_stalled_until_it_moves(report):
     assert cluster.run(3, still=[2]).state == "healthy"
     health = cluster.run(3, still=[2])
     assert (health.state, health.tolerates_at_most, cluster.kinds) == ("degraded", 0, {Problem.MEMBER_STALLED})
+    assert health.findings[0].began_at == 104
     assert cluster.run(40, writes=0).state == "degraded"
     assert health_headline(cluster.catch_up()) == "healthy: 3 of 3 voters up, tolerates 1 more failure"
 
@@ -181,6 +182,7 @@ def test_writes_that_wait_are_an_outage_only_while_nothing_commits(report, tells
     assert cluster.run(3, writes=0, tells=tells).state == "healthy"
     health = cluster.run(4, writes=0, tells=tells)
     assert (health.state, health.tolerates, cluster.kinds) == ("unavailable", 0, {Problem.NO_COMMITS})
+    assert 104 <= health.findings[0].began_at <= 105
     for _ in range(8):
         health = cluster.run(1, tells=tells)
         assert (health.state, health.settled) == ("healthy", True)

@@ -10,6 +10,7 @@ from confman_tui.faults.quorum import quorum_risk
 from confman_tui.session.events import HealthChanged
 from confman_tui.settings.faults.kinds import FaultKind
 from tests.support.fake_vault import FakeVault
+from tests.support.simulation.loop import simulated_now
 from tests.support.simulation.session import open_session, run_command
 
 pytestmark = pytest.mark.usefixtures("simulation", "slow_polls")
@@ -155,6 +156,24 @@ async def test_a_standby_that_is_cut_off_fails_an_idle_status(api_address, after
         await asyncio.sleep(after_s)
         code, document = await status(vault)
     assert (code, len(document["findings"])) == (exit_code, 1 if exit_code else 0)
+
+
+async def test_a_dead_voter_outside_the_endpoints_does_not_hide_the_standbys():
+    async with FakeVault() as vault:
+        vault.raft_addresses.append("10.0.0.7:8201")
+        code, document = await status(vault)
+    serving = [member["evidence"]["serves"] and member["evidence"]["progresses"] for member in document["members"]]
+    assert (code, serving, document["max_failure_tolerance"]) == (14, [True, True, True, None], 0)
+
+
+async def test_a_standby_is_cut_off_since_its_first_missing_report():
+    async with FakeVault() as vault, open_session(WATCH, vault) as (session, _):
+        await asyncio.sleep(3)
+        vault.cut_off(2)
+        cut_at = simulated_now()
+        await asyncio.sleep(18)
+        (finding,) = session.cluster.monitor.health.current.findings
+    assert cut_at <= finding.began_at <= cut_at + 7
 
 
 @pytest.mark.heavy

@@ -3,6 +3,7 @@
 import asyncio
 import errno
 import json
+from datetime import datetime
 from urllib.parse import urlsplit
 
 import pytest
@@ -49,6 +50,8 @@ async def test_nodes_that_serve_no_new_connection_are_not_healthy_and_cause_no_e
     assert (last["health"], healths[-1]["failure_tolerance"]) == (health, 0)
     assert {member["endpoint"] for member in healths[-1]["members"] if not member["evidence"]["serves"]} == set(stuck)
     assert last["verdict"] != "passed"
+    began = datetime.fromisoformat(healths[-1]["findings"][0]["began_at"]) - datetime.fromisoformat(last["began"])
+    assert 7 <= began.total_seconds() <= 11  # the first attempt that failed; one comes every 5 s
     assert (sum(last["elections"].values()), last["without_leader_s"], last["unobserved_s"]) == (0, 0, 0)
 
 

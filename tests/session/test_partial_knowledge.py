@@ -34,6 +34,22 @@ async def test_the_only_voter_is_not_paused(store, tmp_path):
     assert "this cluster has 1 and 2 without a vote" in ended.stderr
 
 
+@pytest.mark.parametrize("are_addresses", [False, True], ids=["names as IDs", "client addresses as IDs"])
+async def test_a_server_that_is_dead_from_the_start_is_listed_once(store, are_addresses):
+    store.urls[2] = "http://127.0.0.1:9"
+    ids = [url.removeprefix("http://") for url in store.urls] if are_addresses else ["a", "b", "c"]
+    store.tell_status(lambda node: {"id": ids[node], "leader": ids[0]})
+    source = MINIMAL + WITH_IDS + MEMBERS % f"[Member(id=id) for id in {ids}]"
+    ended = await run_with_plugin("status --json", store, source)
+    status = ended.document
+    assert [(member["id"], member["endpoint"]) for member in status["members"]] == [*zip(ids, store.urls, strict=True)]
+    assert (ended.exit_code, status["max_failure_tolerance"], "--nodes" in ended.stdout + ended.stderr) == (
+        14,
+        0,
+        False,
+    )
+
+
 async def test_a_leader_that_matches_no_id_is_named(store):
     store.tell_status(lambda node: {"id": f"web-{node}", "leader": "raft-0"})
     ended = await run_with_plugin("status", store, MINIMAL + WITH_IDS)

@@ -18,6 +18,8 @@ from collections.abc import Mapping, Sequence
 from itertools import combinations, permutations
 from typing import NamedTuple
 
+from msgspec import structs
+
 from confman_tui.cluster.health.findings.health_finding import HealthFinding
 from confman_tui.cluster.health.findings.of_cluster import (
     DataDiverged,
@@ -73,7 +75,8 @@ class MemberListComparison:
             return {}
 
         self.pending = False
-        finding = contradictions[min(lasting)].finding
+        began_at = min(self._contradicting_since[pair] for pair in lasting)
+        finding = structs.replace(contradictions[min(lasting)].finding, began_at=began_at)
         conflicts: Conflicts = {}
         for name, other_name in lasting:
             conflicts[name] = finding
@@ -126,6 +129,8 @@ class ContradictionFinder:
         """Each member's hash of the data at one revision, by member name."""
         self._revisions: dict[_Pair, RevisionMismatch] = {}
         """The confirmed differences in revision."""
+        self._revisions_differ_since: float | None = None
+        """When the first of these showed."""
 
     def compare(
         self, members: Sequence[EndpointReports], membership: Membership, now: float
@@ -168,6 +173,8 @@ class ContradictionFinder:
             return False
         if stable_s >= FAILURE_GRACE_S:
             mismatch = RevisionMismatch(first.vitals.applied_index, first.vitals.revision, second.vitals.revision)
+            if not self._revisions:
+                self._revisions_differ_since = max(first.applied_unchanged_since, second.applied_unchanged_since)
             self._revisions[first.name, second.name] = mismatch
         return 0 < stable_s < FAILURE_GRACE_S
 
@@ -188,7 +195,9 @@ class ContradictionFinder:
         diverged = tuple(name for name, count in differences_by_name.items() if count == max_differences)
         others = tuple(name for name in differences_by_name if name not in diverged)
         first_mismatch = next(iter(differing.values()))
-        return dict.fromkeys(diverged, DataDiverged(diverged=diverged, others=others, revisions=first_mismatch))
+        began_at = self._revisions_differ_since if self._revisions else None
+        finding = DataDiverged(diverged=diverged, others=others, revisions=first_mismatch, began_at=began_at)
+        return dict.fromkeys(diverged, finding)
 
 
 def _rival_leaders(responding: Sequence[EndpointReports], now: float) -> tuple[set[str], set[str]]:
@@ -231,7 +240,16 @@ def _deposed_leader_conflicts(
     if len(followed_by_majority) != 1 or is_support_assumed:
         return {}
     deposed = leaders.difference(followed_by_majority)
-    return {name: DeposedLeaderServes(deposed=name, followed=followed_by_majority[0]) for name in deposed}
+    began_at = _rivalry_since(responding, leaders)
+    return {
+        name: DeposedLeaderServes(deposed=name, followed=followed_by_majority[0], began_at=began_at) for name in deposed
+    }
+
+
+def _rivalry_since(responding: Sequence[EndpointReports], leaders: set[str]) -> float | None:
+    """Return when the second of these leaders began to lead; None unless there are two."""
+    leading_since = sorted(member.leader_reported_since for member in responding if member.name in leaders)
+    return leading_since[1] if len(leading_since) > 1 else None
 
 
 def _split_brain_conflicts(responding: Sequence[EndpointReports], leaders: set[str]) -> Conflicts:
@@ -244,4 +262,4 @@ def _split_brain_conflicts(responding: Sequence[EndpointReports], leaders: set[s
             involved.append(member.name)
             names_by_leader.setdefault(member.poll.leader, []).append(member.name)
     halves = tuple(tuple(names) for names in names_by_leader.values())
-    return dict.fromkeys(involved, SeparateClusters(halves=halves))
+    return dict.fromkeys(involved, SeparateClusters(halves=halves, began_at=_rivalry_since(responding, leaders)))

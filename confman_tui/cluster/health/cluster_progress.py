@@ -9,7 +9,7 @@ from confman_tui.cluster.health.findings.of_cluster import NothingCommits
 from confman_tui.cluster.health.log_progress import LeadersLog, Progress
 from confman_tui.cluster.health.model import MemberHealth
 from confman_tui.cluster.health.reports import EndpointReports
-from confman_tui.cluster.health.waiting_writes import Commits, Standstill
+from confman_tui.cluster.health.waiting_writes import Commits, Standstill, Waiting
 from confman_tui.cluster.states import ClusterView, Poll
 from confman_tui.core.silence import DOWN_AFTER_SILENCE_S, MAX_EVIDENCE_AGE_S
 
@@ -58,15 +58,16 @@ class ClusterProgress:
 
     def movement(self, view: ClusterView, members: Sequence[MemberHealth], leaders_log: LeadersLog) -> LogMovement:
         waiting = self._waiting_writes(view, members, leaders_log)
-        if stuck := tuple(name for name, commits in waiting.items() if commits is Commits.STUCK):
-            return LogMovement(NothingCommits(waiting_on=stuck))
+        if stuck_since := {name: found.since for name, found in waiting.items() if found.commits is Commits.STUCK}:
+            return LogMovement(NothingCommits(waiting_on=tuple(stuck_since), began_at=min(stuck_since.values())))
         counters = [progress for url in view.ready if not (progress := self._reports[url].progress).is_index]
         has_undecided_member = any(counter.assess(leaders_log, view.at) in _UNDECIDED for counter in counters)
-        return LogMovement(seems_still=has_undecided_member or Commits.SEEM_STUCK in waiting.values())
+        seems_stuck = any(found.commits is Commits.SEEM_STUCK for found in waiting.values())
+        return LogMovement(seems_still=has_undecided_member or seems_stuck)
 
     def _waiting_writes(
         self, view: ClusterView, members: Sequence[MemberHealth], leaders_log: LeadersLog
-    ) -> dict[str, Commits]:
+    ) -> dict[str, Waiting]:
         """Return what the members' waiting writes show, by name. A member that fails, or has entries to apply, is left
         out: its writes may wait for its own disk."""
         if view.leader is None or leaders_log.commits.read_at == -inf:

@@ -3,7 +3,7 @@
 On a quiet cluster nothing else shows it: a follower that came back at another address names its leader, forwards
 requests, and has applied the whole log."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from math import inf
 from typing import Final
@@ -29,6 +29,8 @@ class Reachability:
 
     unreachable: Mapping[str, str] = field(default_factory=dict)
     """The reason, by endpoint."""
+    unreachable_since: Mapping[str, float] = field(default_factory=dict, kw_only=True)
+    """When the reason first showed, by endpoint."""
     unconfirmed: frozenset[str] = frozenset()
     """The endpoints that a later report may confirm."""
     unmatched: tuple[LeaderContact, ...] = ()
@@ -45,7 +47,8 @@ class Reachability:
         """Return the member with its progress corrected: the log reaches only a follower that the leader reaches."""
         evidence = member.evidence
         if reason := self.unreachable.get(member.endpoint or ""):
-            evidence = replace(evidence, progresses=False, leader_contact_error=reason)
+            since = self.unreachable_since.get(member.endpoint or "")
+            evidence = replace(evidence, progresses=False, leader_contact_error=reason, out_of_reach_since=since)
         elif member.endpoint in self.unconfirmed | self.suspects and evidence.progresses is not False:
             unobservable = tuple(sign for sign in evidence.unobservable if sign != "progresses")
             evidence = replace(evidence, progresses=None, unobservable=unobservable)
@@ -61,12 +64,20 @@ class LeaderContacts:
         self._report = ContactReport(-inf)
         self._first_report_at = inf
         self._problem_since: dict[str, float] = {}
+        """When each problem was first reported."""
+        self._failing_since: dict[str, float] = {}
+        """By advertised URL, when a follower's problem first showed to the leader."""
 
     def record(self, report: ContactReport) -> None:
         self._report = report
         self._first_report_at = min(self._first_report_at, report.at)
         problems = (contact.problem for contact in report.contacts if contact.problem)
         self._problem_since = {problem: self._problem_since.get(problem, report.at) for problem in problems}
+        self._failing_since = {
+            contact.url: self._failing_since.get(contact.url, report.at - contact.problem_s)
+            for contact in report.contacts
+            if contact.problem
+        }
 
     def awaits_first_report(self, view: ClusterView) -> bool:
         return self._is_expected(view) and self._report.at == -inf
@@ -91,14 +102,28 @@ class LeaderContacts:
         found = _match(others, contacts, receiving, has_unlisted)
         too_new = {node.node for node in others if self._report.at < (node.since or inf) + CONTACT_DELAY_S} - receiving
         unreachable = {url: reason for url, reason in found.unreachable.items() if url not in too_new}
-        return replace(found, unreachable=unreachable, unconfirmed=found.unconfirmed | too_new)
+        since = self._unreachable_since(unreachable)
+        return replace(found, unreachable=unreachable, unreachable_since=since, unconfirmed=found.unconfirmed | too_new)
+
+    def _unreachable_since(self, endpoints: Iterable[str]) -> dict[str, float]:
+        """Return when each endpoint's own contact began to fail or, if it has none, the last that may be its."""
+        failing = [contact for contact in self._report.contacts if contact.problem]
+        since = {}
+        for endpoint in endpoints:
+            own = [contact for contact in failing if contact.endpoint == endpoint]
+            since[endpoint] = max(
+                (self._failing_since[contact.url] for contact in own or failing), default=self._report.at
+            )
+        return since
 
     def findings(self, reachability: Reachability) -> list[HealthFinding]:
         """Return the findings that belong to no member."""
         if reason := self._report.not_checked:
             return [ContactsNotChecked(error=reason)]
         return [
-            UnmatchedFollowerOutOfReach(members=(contact.url,), error=contact.problem)
+            UnmatchedFollowerOutOfReach(
+                members=(contact.url,), error=contact.problem, began_at=self._failing_since[contact.url]
+            )
             for contact in reachability.unmatched
         ]
 

@@ -72,7 +72,8 @@ class LogProgress:
         self._unchanged_since = inf
         self._moved_after = -inf
         """The time of the last reading before the position last grew."""
-        self._behind_since = inf
+        self.behind_since = inf
+        """Since when the member has been behind the present leader without moving."""
         self._is_stalled = False
         """A stall lasts until the member moves or restarts, even if the writes end or the leader changes."""
         self._returned_at: float | None = None
@@ -120,7 +121,7 @@ class LogProgress:
 
     def _stand_still_from(self, at: float) -> None:
         self._unchanged_since = at
-        self._behind_since = inf
+        self.behind_since = inf
         self._is_stalled = False
 
     def assess(self, leader: LeadersLog, now: float) -> Progress:
@@ -140,13 +141,13 @@ class LogProgress:
         if self._is_stalled and not leader.has_leader:
             return Progress.STALLED  # it may be compared with itself, as the furthest of those that still respond
         if lag == 0:
-            self._behind_since = inf
+            self.behind_since = inf
             self._is_stalled = False
             return Progress.KEEPS_UP
         if lag is None:
             return Progress.STALLED if self._is_stalled else Progress.IN_DOUBT
         self._note_behind(leader.commits.first_exceeded_at(applied), leader)
-        behind_s = self._read_at - self._behind_since
+        behind_s = self._read_at - self.behind_since
         if self.has_moved and behind_s < FAILURE_GRACE_S and not self._is_stalled:
             return Progress.KEEPS_UP
         return self._while_behind(behind_s, leader)
@@ -162,7 +163,7 @@ class LogProgress:
         before = commits.first_count_since(max(self._unchanged_since, leader.leader_since))
         self._note_behind(inf if before is None else commits.first_exceeded_at(before + 1), leader)
         # A leader that has failed may not have told the member of its last commits.
-        behind_s = min(self._read_at, commits.read_at) - self._behind_since
+        behind_s = min(self._read_at, commits.read_at) - self.behind_since
         grace_s = FAILURE_GRACE_S if self._returned_at is None else 0.0
         if behind_s >= grace_s:
             return self._while_behind(behind_s, leader)
@@ -175,10 +176,10 @@ class LogProgress:
 
     def _note_behind(self, leader_ahead_at: float, leader: LeadersLog) -> None:
         """Update since when the member has been behind this leader without moving."""
-        if self._behind_since < leader.leader_since:
-            self._behind_since = inf
+        if self.behind_since < leader.leader_since:
+            self.behind_since = inf
         # The earliest time is kept, because the leader's oldest readings are dropped.
-        self._behind_since = min(self._behind_since, max(leader_ahead_at, self._unchanged_since, leader.leader_since))
+        self.behind_since = min(self.behind_since, max(leader_ahead_at, self._unchanged_since, leader.leader_since))
 
     def _while_behind(self, behind_s: float, leader: LeadersLog) -> Progress:
         may_be_catching_up = self._returned_at is not None and leader.allows_catching_up

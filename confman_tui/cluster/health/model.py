@@ -83,6 +83,8 @@ class MemberEvidence:
     """How new connections to the member fail, while it responds over old ones. It then does not count as serving."""
     leader_contact_error: str = field(default="", kw_only=True)
     """Why the leader can't reach the member, which then does not count as progressing."""
+    out_of_reach_since: float | None = field(default=None, kw_only=True)
+    """When ``leader_contact_error`` first showed."""
     catching_up: bool = field(default=False, kw_only=True)
     """Whether it has just returned, and stands still while the leader commits. It is not stalled yet, but does not
     count towards the failure tolerance."""
@@ -128,9 +130,9 @@ class MemberHealth:
     own_name: str = ""
     """If this program chose ``name``: the name in the member list, or else the address. JSON and metrics have this."""
     possible_names: tuple[str, ...] = field(default=(), kw_only=True)
-    """If the endpoint has never responded, and stands for one of some members: their names."""
+    """If this stands for one of some members, as `silent_endpoints` decides: their names."""
     is_vote_unknown: bool = field(default=False, kw_only=True)
-    """Whether ``voter`` only makes the count right, and may belong to another such endpoint."""
+    """Whether ``voter`` only makes the count right, and may belong to another such row."""
 
     @property
     def works(self) -> bool | None:

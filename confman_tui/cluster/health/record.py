@@ -2,11 +2,13 @@
 
 Each assessment of the cluster's health lists the findings of that moment. The record has one `SeenFinding` for each
 problem (`HealthFinding.key`), however often that comes and goes. A finding is "active" while the latest assessment
-has it.
+has it. Its period begins with its first evidence (`HealthFinding.began_at`), and ends with the first assessment that
+lacks it.
 """
 
 from copy import copy
 from dataclasses import dataclass, replace
+from math import inf
 
 from msgspec import structs
 
@@ -36,38 +38,44 @@ class SeenFinding:
     moments should not describe the whole time in which it was down."""
     active_s: float = 0.0
     """For how long it has been active without a break; 0 if it is not."""
+    ended_at: float | None = None
+    """The time of the assessment with which it last ended; None while it is active."""
+    is_by_address: bool = False
+    """Whether it is about one endpoint, whose member is not known yet."""
 
     @property
     def statement(self) -> HealthFinding:
         """The finding with its nodes and period, in the present tense only while it lasts."""
-        ended_at = None if self.active else self.last_at
         return structs.replace(
             self.finding,
             nodes=self.nodes,
             began_at=self.first_at,
-            ended_at=ended_at,
+            ended_at=self.ended_at,
             times=self.times,
             is_past=not self.active,
             is_cleared=self.cleared,
         )
 
 
-def _after_presence(seen: SeenFinding, finding: HealthFinding, at: float, elapsed_s: float) -> SeenFinding:
-    """Return ``seen`` after an assessment that has the problem, as ``finding``."""
-    if seen.active:
-        times = seen.times
-        seconds = seen.seconds + elapsed_s
-    else:
-        times = seen.times + 1
-        seconds = seen.seconds
+def _first_seen(finding: HealthFinding, began_at: float, health: ClusterHealth) -> SeenFinding:
+    is_by_address = any(
+        member.name == finding.member and member.endpoint and not member.id for member in health.members
+    )
+    return SeenFinding(finding, began_at, health.endpoints_of(finding), is_by_address=is_by_address)
+
+
+def _after_presence(seen: SeenFinding, finding: HealthFinding, at: float, added_s: float) -> SeenFinding:
+    """Return ``seen`` after an assessment that has the problem, as ``finding``. ``added_s`` is the time since the
+    previous assessment or, if that lacked the problem, since the problem began."""
     may_be_starting = finding.timed_out or finding.returns_errors
     return replace(
         seen,
         finding=finding,
-        times=times,
-        seconds=seconds,
+        times=seen.times if seen.active else seen.times + 1,
+        seconds=seen.seconds + added_s,
         active=True,
-        active_s=seen.active_s + elapsed_s if seen.active else 0.0,
+        active_s=seen.active_s + added_s,
+        ended_at=None,
         cleared=False,
         last_at=at,
         without_timeout=seen.without_timeout if may_be_starting else finding,
@@ -82,6 +90,7 @@ def _after_absence(seen: SeenFinding, health: ClusterHealth, elapsed_s: float) -
         seconds=seen.seconds + elapsed_s if seen.active else seen.seconds,
         active=False,
         active_s=0.0,
+        ended_at=health.at if seen.active else seen.ended_at,
         cleared=seen.cleared or shows_end_of(seen.finding, health),
     )
 
@@ -129,26 +138,60 @@ class HealthRecord:
     def __init__(self) -> None:
         self.latest: ClusterHealth | None = None
         self._seen: dict[tuple[object, ...], SeenFinding] = {}
+        self._observed_since: float | None = None
+        """No new finding counts from earlier than this: the record's start, or the end of a gap in the polls."""
+
+    def start_at(self, at: float) -> None:
+        """Note that the polls have begun, which is some time before the first assessment."""
+        if self._observed_since is None:
+            self._observed_since = at
 
     def add(self, health: ClusterHealth) -> None:
         """Record an assessment. The time since the previous one counts for the findings that were active then."""
+        self.start_at(health.at)
         elapsed_s = 0.0
         if self.latest is not None:
             elapsed_s = max(0.0, health.at - self.latest.at)
 
         updated = {}  # a new dict, because a `copy` of this record shares the old one
         current = {finding.key: finding for finding in health.findings}
+        before = self._under_present_names(health)
         for key, finding in current.items():
-            seen = self._seen.get(key) or SeenFinding(finding, health.at, health.endpoints_of(finding))
-            updated[key] = _after_presence(seen, finding, health.at, elapsed_s)
-        for key, seen in self._seen.items():
+            seen = before.get(key)
+            began_at = self._beginning_of(finding, health.at, seen)
+            seen = seen or _first_seen(finding, began_at, health)
+            added_s = elapsed_s if seen.active else health.at - began_at
+            updated[key] = _after_presence(seen, finding, health.at, added_s)
+        for key, seen in before.items():
             if key not in current:
                 updated[key] = _after_absence(seen, health, elapsed_s)
         self._seen = updated
         self.latest = health
 
+    def _beginning_of(self, finding: HealthFinding, now: float, seen: SeenFinding | None) -> float:
+        """Return from when a finding that has just been raised counts. No time counts twice, or unobserved."""
+        if finding.began_at is None:
+            return now
+        last_ended_at = None if seen is None else seen.ended_at
+        return min(now, max(finding.began_at, self._observed_since or -inf, last_ended_at or -inf))
+
+    def _under_present_names(self, health: ClusterHealth) -> dict[tuple[object, ...], SeenFinding]:
+        """Return the findings seen so far, by their keys. A node that was known only by its address may have got its
+        member's name since. Its findings then get that name too, so that one which lasts goes on."""
+        renamed = dict(self._seen)
+        for key, seen in self._seen.items():
+            member = health.member(seen.nodes[0]) if seen.is_by_address else None
+            if member is None or not member.id:
+                continue
+            finding = structs.replace(seen.without_timeout or seen.finding, members=(member.name,))
+            if finding.key not in renamed:
+                del renamed[key]
+                renamed[finding.key] = replace(seen, finding=finding, without_timeout=None, is_by_address=False)
+        return renamed
+
     def skip_to(self, at: float) -> None:
         """Leave the time until ``at`` out of the findings' durations, because it was not observed."""
+        self._observed_since = max(at, self._observed_since or at)
         if self.latest is not None:
             self.latest = replace(self.latest, at=max(at, self.latest.at))
 

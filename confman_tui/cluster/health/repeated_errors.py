@@ -112,6 +112,7 @@ class RepeatedErrors:
                 own_members=(member.own_name,) if member.own_name else (),
                 level=worst.error.level.name,
                 count=worst.count,
+                began_at=worst.error.first_at,
                 seconds=round(worst.seconds, 1),
                 pattern=worst.error.pattern,
                 message=line(worst.error.text, _MAX_TEXT_CHARS) if self._may_quote else "",

@@ -18,19 +18,25 @@ from confman_tui.core.silence import FAILURE_GRACE_S, MAX_EVIDENCE_AGE_S
 from confman_tui.systems.vitals import Vitals
 
 
+def _with_failure(failed_at: tuple[float, ...], at: float) -> tuple[float, ...]:
+    """Add a time to a streak of failures. Its last two decide whether a node fails, and its first dates that."""
+    first = failed_at[:1] if len(failed_at) > 1 else ()
+    return (*first, *failed_at[-1:], at)
+
+
 class LocalReads(msgspec.Struct):
     """Whether a node answers ordinary reads, on a system where that shows nothing about the quorum."""
 
     answered_at: float = -inf
     failed_at: tuple[float, ...] = ()
-    """When the last two reads were sent that failed since."""
+    """When the first and the last two reads were sent that failed since."""
 
     def add(self, check: MemberCheck) -> None:
         if check.answers:
             self.answered_at = check.at
             self.failed_at = ()
         elif check.answers is False and check.at not in self.failed_at:
-            self.failed_at = (*self.failed_at[-1:], check.at)
+            self.failed_at = _with_failure(self.failed_at, check.at)
 
     def serves(self, now: float, leader_since: float) -> bool | None:
         """Return False if two reads in a row failed under this leader, and None if none was answered recently."""
@@ -49,11 +55,15 @@ class EndpointReports(msgspec.Struct):
     poll_failed_at: float = -inf
     failing_since: float = -inf
     """When the latest streak of failed polls began: the end of its first poll."""
+    unanswered_since: float = inf
+    """When the first poll of that streak was sent; infinite while the node responds."""
+    refusing_since: float = inf
+    """When the first of the polls was sent that the node has throttled or denied without a break."""
     check: MemberCheck = msgspec.field(default_factory=MemberCheck)
     served_at: float = -inf
     """When the latest successful linearizable request (health check or load request) was sent to the endpoint."""
     failed_checks: tuple[float, ...] = ()
-    """When the last two failed checks were sent."""
+    """When the first and the last two of the latest streak of failed checks were sent."""
     local_reads: LocalReads = msgspec.field(default_factory=LocalReads)
     vitals: Vitals = msgspec.field(default_factory=Vitals)
     vitals_at: float = -inf
@@ -83,6 +93,8 @@ class EndpointReports(msgspec.Struct):
     def record_poll(self, poll: Poll) -> None:
         previous = self.poll
         self.poll = poll
+        self.refusing_since = inf
+        self.unanswered_since = inf if poll.kind is PollKind.ANSWER else min(self.unanswered_since, poll.sent)
         if previous is None or previous.leader != poll.leader:
             self.leader_reported_since = poll.sent
         # Checks are rarer than polls, so several polls carry the same check. It is recorded once.
@@ -97,13 +109,17 @@ class EndpointReports(msgspec.Struct):
         if poll.vitals is not None:
             self._record_vitals(poll.vitals, poll)
 
+    def record_refusal(self, poll: Poll) -> None:
+        """Record a poll that was throttled or denied, and so shows nothing else."""
+        self.refusing_since = min(self.refusing_since, poll.sent)
+
     def _record_check(self, check: MemberCheck) -> None:
         if check.serves:
             self.served_at = max(self.served_at, check.at)
         elif check.responded_at < check.at:
             self._forget_checks()
         elif check.serves is False and check.at > self.check.at:
-            self.failed_checks = (*self.failed_checks[-1:], check.at)
+            self.failed_checks = _with_failure(self._checks_failed_since_serving, check.at)
         self.local_reads.add(check)
         self.check = check
 
@@ -159,6 +175,15 @@ class EndpointReports(msgspec.Struct):
     @property
     def new_connections(self) -> ConnectionCheck:
         return (self.poll and self.poll.new_connections) or ConnectionCheck()
+
+    @property
+    def _checks_failed_since_serving(self) -> tuple[float, ...]:
+        return tuple(at for at in self.failed_checks if at > self.served_at)
+
+    @property
+    def reads_failing_since(self) -> float:
+        """When the first read was sent that has failed since one succeeded."""
+        return min((*self._checks_failed_since_serving, *self.local_reads.failed_at), default=inf)
 
     @property
     def checks_inconclusive(self) -> bool:

@@ -74,8 +74,8 @@ def check_certificates(expiries: Sequence[Expiry], now: float) -> Iterator[of_se
 
 
 def unchecked_connections(checks: Iterable[ConnectionCheck]) -> Iterator[HealthFinding]:
-    if reason := next((check.not_checked for check in checks if check.not_checked), ""):
-        yield of_unobserved.ConnectionsNotChecked(error=reason)
+    if prevented := next((check for check in checks if check.not_checked), None):
+        yield of_unobserved.ConnectionsNotChecked(error=prevented.not_checked, began_at=prevented.not_checked_since)
 
 
 class ExpectedVoters:

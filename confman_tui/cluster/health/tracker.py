@@ -7,7 +7,8 @@ and a view of the cluster, `HealthTracker.assess` works out:
    between them work (`peer_links`, `leader_contacts`);
 2. the findings on alarms, limits and the setup (`rules`), and whether anything commits (`cluster_progress`);
 3. the cluster's health and its failure tolerance (`assessment`);
-4. whether that is settled, or evidence that is still to come may change it.
+4. whether that is settled, or evidence that is still to come may change it;
+5. when each finding began (`first_evidence`).
 """
 
 from collections import defaultdict
@@ -30,6 +31,7 @@ from confman_tui.cluster.health.cluster_progress import ClusterProgress
 from confman_tui.cluster.health.findings.health_finding import HealthFinding
 from confman_tui.cluster.health.findings.of_cluster import ClusterUnreachable, NoNodeResponds, OnlyErrorResponses
 from confman_tui.cluster.health.findings.of_unobserved import AllChecksRefused
+from confman_tui.cluster.health.first_evidence import FirstEvidence
 from confman_tui.cluster.health.leader_contacts import LeaderContacts
 from confman_tui.cluster.health.log_progress import LeadersLog
 from confman_tui.cluster.health.member_evidence import MemberAssessor
@@ -108,14 +110,17 @@ class HealthTracker:
         self.progress = ClusterProgress(self._reports)
         self._alarms: tuple[Alarm, ...] = ()
         self._balanced_members = BalancedMembers()
+        self._last_leader: str | None = None
+        self._ids_seen_alive: set[str] = set()
         self._lock = RLock()
 
     def record_poll(self, poll: Poll) -> bool:
         """Record a poll; return whether the node's alarms or the result of its latest checks changed."""
-        if poll.kind.is_refusal:
-            return False
         with self._lock:
             reports = self._reports[poll.node]
+            if poll.kind.is_refusal:
+                reports.record_refusal(poll)
+                return False
             before = _alarms_and_check_results(reports)
             self.progress.record_poll(poll)
             reports.record_poll(poll)
@@ -146,6 +151,7 @@ class HealthTracker:
                 alive = None if peers is None else (scrape.member_id, *peers)
                 scrape = replace(scrape, health=HealthMetrics(live_peers=alive))
             self._reports[scrape.node].record_scrape(scrape)
+            self._ids_seen_alive.update(self._reports[scrape.node].live_peers)
 
     def record_acknowledged_writes(self, sent_at: Mapping[str, float]) -> None:
         """Record when each endpoint's latest acknowledged write was sent."""
@@ -159,6 +165,7 @@ class HealthTracker:
             reports = self._reports[endpoint]
             reports.live_peers = member_ids
             reports.live_peers_at = at
+            self._ids_seen_alive.update(member_ids)
 
     def balancers(self, membership: Membership) -> tuple[str, ...]:
         """Return the endpoints that were found to be load balancers, at the start or since."""
@@ -166,7 +173,10 @@ class HealthTracker:
             return tuple(sorted(self._balanced_members.endpoints.union(membership.balancers)))
 
     def assess(self, view: ClusterView) -> ClusterHealth:
-        health = self._assess(view)
+        with self._lock:
+            health = self._assess(view)
+            self._last_leader = view.leader or self._last_leader
+            health = replace(health, findings=FirstEvidence(health, self._reports, self._last_leader).dated_findings())
         if not self.chosen_names:
             return health
         return _with_own_names(health, {name: self._own_names.get(url, "") for url, name in self.chosen_names.items()})
@@ -246,7 +256,8 @@ class HealthTracker:
             member = assessor.of_endpoint(_as_follower_if_served(node, view) if may_serve else node)
             polled.append(_with_agreement(member, node, conflicts.get(member.name), member.name in suspects))
         unlisted = [assessor.without_endpoint(member, responding, polled) for member in view.membership.unlisted]
-        return self._with_links_between_voters(each_server_once(view, polled, unlisted), view.at), conflicts
+        members = each_server_once(view, polled, unlisted, self._ids_seen_alive)
+        return self._with_links_between_voters(members, view.at), conflicts
 
     def _with_links_between_voters(self, members: Sequence[MemberHealth], now: float) -> list[MemberHealth]:
         voters = [member for member in members if member.voter and member.role is not Role.DOWN]

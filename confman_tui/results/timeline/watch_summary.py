@@ -83,6 +83,7 @@ class WatchSummary:
             case ClusterView():
                 self._track_leader(update)
                 self.started_at = self.started_at or update.at
+                self.health.start_at(update.at)
                 self.view = update
             case Unobserved():
                 self.unobserved.add(update)

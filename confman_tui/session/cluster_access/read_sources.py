@@ -28,5 +28,6 @@ def sources_without(absent: tuple[UnreadNode, ...], view: ClusterView, replicas:
     readable = [node for node in view.readable if node not in absent_nodes]
     # A client agent or a balancer has no copy of its own, so it is read only if no server can be.
     servers = [node for node in readable if node not in view.membership.proxies]
-    unreadable_members = [member for member in view.membership.members if member.endpoint not in view.readable]
+    members = [member for member in view.membership.members if member not in view.membership.at_silent_endpoints]
+    unreadable_members = [member for member in members if member.endpoint not in view.readable]
     return ReadBackSources(servers or readable, absent, unreadable_members)

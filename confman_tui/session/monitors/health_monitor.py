@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 
 from confman_tui.cluster.health.differing_data import DifferingData
 from confman_tui.cluster.health.findings.health_finding import HealthFinding, Problem
+from confman_tui.cluster.health.first_evidence import FindingPeriods
 from confman_tui.cluster.health.injected import with_injected_causes
 from confman_tui.cluster.health.model import ClusterHealth
 from confman_tui.cluster.health.record import shows_end_of
@@ -51,6 +52,7 @@ class HealthMonitor:
         self._out_of_sight: list[HealthFinding] = []
         self._repeated_errors = RepeatedErrors()
         self._differing_data = DifferingData()
+        self._periods = FindingPeriods()
 
     def record_logged_errors(self, errors: Sequence[LoggedError], may_quote: bool) -> None:
         self._is_outdated |= self._repeated_errors.record(errors, may_quote=may_quote)
@@ -104,6 +106,7 @@ class HealthMonitor:
         faults = self.faults_in_effect()
         health = self._differing_data.applied_to(with_injected_causes(self.tracker.assess(view), faults))
         health = self._repeated_errors.applied_to(health, view, has_faults=bool(faults))
+        health = self._periods.applied_to(health)
         self.current = health
         self._is_outdated = False
         old = {finding.key: finding for finding in before.findings} if before is not None else {}

@@ -4,7 +4,7 @@ from typing import Any
 
 from confman_tui.cluster.health.findings.health_finding import HealthFinding
 from confman_tui.cluster.health.model import HEALTH_SIGNALS, ClusterHealth, MemberHealth
-from confman_tui.results.formatting import rounded
+from confman_tui.results.formatting import iso, rounded
 from confman_tui.storage.files.json_fields import copied_fields
 
 
@@ -27,6 +27,7 @@ def health_finding_document(finding: HealthFinding) -> dict[str, Any]:
         **copied_fields(finding, "severity", "text", "advice"),
         "subject": finding.own_subject or None,
         "command": finding.command or None,
+        "began_at": None if finding.began_at is None else iso(finding.began_at),
     }
 
 

@@ -31,7 +31,9 @@ _UNUSED_KEY = "bench-unused-key"
 _CHOOSE_MOUNT = "name a KV secrets engine with --system-option mount=PATH"
 
 _SILENT_AFTER_S = 6.0
-"""A standby reports to the active server at least every 5 s, and stays listed for 15 s after its last report."""
+"""A standby reports to the active server at least every 5 s."""
+_LISTED_FOR_S = 15.0
+"""For this long after its last report, a standby stays in ``sys/ha-status``."""
 _CUT_OFF_AFTER_S = 12.0
 """Two reports are missing by then."""
 
@@ -120,7 +122,10 @@ def _unheard(
         silent_s = now - (active_since if standby is None else standby.heard_at)
         if server["voter"] and not server["leader"] and silent_s > _CUT_OFF_AFTER_S:
             problem = f"the active server has not heard from it for over {_CUT_OFF_AFTER_S:g} s"
-            yield FollowerContact(url=server["address"] if standby is None else standby.url, problem=problem)
+            url = server["address"] if standby is None else standby.url
+            if standby is None:  # it is no longer listed, so its last report may be much later than `active_since`
+                silent_s = min(silent_s, _LISTED_FOR_S)
+            yield FollowerContact(url=url, problem=problem, problem_s=silent_s - _SILENT_AFTER_S)
 
 
 def _why_sealed(seal_status: Mapping[str, Any]) -> str:

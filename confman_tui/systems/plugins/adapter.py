@@ -355,10 +355,20 @@ def reports_contacts(system: object) -> bool:
     return isinstance(system, PluginSystem) and system.guard.supports("follower_contacts")
 
 
+_MAX_PROBLEM_S = 365 * 24 * 3600.0
+
+
 def leader_contacts(found: Sequence[public.FollowerContact]) -> tuple[LeaderContact, ...]:
     return tuple(
-        LeaderContact(line(contact.url, 200), message_line(contact.problem, 200)) for contact in found[:MAX_MEMBERS]
+        LeaderContact(
+            line(contact.url, 200), message_line(contact.problem, 200), problem_s=_plausible_s(contact.problem_s)
+        )
+        for contact in found[:MAX_MEMBERS]
     )
+
+
+def _plausible_s(seconds: float) -> float:
+    return float(seconds) if 0 < seconds < _MAX_PROBLEM_S else 0.0
 
 
 def _printable_id(value: str | int | None) -> str | None:
