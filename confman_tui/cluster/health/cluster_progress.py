@@ -9,7 +9,7 @@ from confman_tui.cluster.health.findings.of_cluster import NothingCommits
 from confman_tui.cluster.health.log_progress import LeadersLog, Progress
 from confman_tui.cluster.health.model import MemberHealth
 from confman_tui.cluster.health.reports import EndpointReports
-from confman_tui.cluster.health.waiting_writes import Commits, Standstill, Waiting
+from confman_tui.cluster.health.waiting_writes import Commits, Standstill, WriteWait
 from confman_tui.cluster.states import ClusterView, Poll
 from confman_tui.core.silence import DOWN_AFTER_SILENCE_S, MAX_EVIDENCE_AGE_S
 
@@ -67,7 +67,7 @@ class ClusterProgress:
 
     def _waiting_writes(
         self, view: ClusterView, members: Sequence[MemberHealth], leaders_log: LeadersLog
-    ) -> dict[str, Waiting]:
+    ) -> dict[str, WriteWait]:
         """Return what the members' waiting writes show, by name. A member that fails, or has entries to apply, is left
         out: its writes may wait for its own disk."""
         if view.leader is None or leaders_log.commits.read_at == -inf:

@@ -32,7 +32,7 @@ class Commits(Enum):
     STUCK = auto()
 
 
-class Waiting(NamedTuple):
+class WriteWait(NamedTuple):
     """What one member's waiting writes show, and ``since`` when they have waited if they are stuck."""
 
     commits: Commits
@@ -83,13 +83,13 @@ class WaitingWrites:
         self._scraped_at = at
         self._unfinished_proposals = unfinished
 
-    def on_leader(self, standstill: Standstill) -> Waiting:
+    def on_leader(self, standstill: Standstill) -> WriteWait:
         signs = [*self._uncommitted_entries, *self._proposals, *self._appended_entries(standstill.since)]
         waiting = _judge(signs, standstill, may_have_lost_writes=standstill.follows_election)
         has_just_appended = self._appends.grew_at > max(standstill.since, standstill.now - STALLED_S)
-        return Waiting(Commits.SEEM_STUCK) if has_just_appended and waiting.commits is Commits.NOT_STUCK else waiting
+        return WriteWait(Commits.SEEM_STUCK) if has_just_appended and waiting.commits is Commits.NOT_STUCK else waiting
 
-    def on_follower(self, standstill: Standstill, served_at: float) -> Waiting:
+    def on_follower(self, standstill: Standstill, served_at: float) -> WriteWait:
         """``served_at`` is when the follower last showed that it reaches the leader. Without that, its proposals may
         wait for a reason of its own, such as its disk."""
         return _judge(list(self._proposals), standstill, may_have_lost_writes=True, in_contact_at=served_at)
@@ -105,15 +105,15 @@ class WaitingWrites:
 
 def _judge(
     signs: list[_Sign], standstill: Standstill, *, may_have_lost_writes: bool, in_contact_at: float = inf
-) -> Waiting:
+) -> WriteWait:
     signs = [sign for sign in signs if sign.since >= standstill.since]
     last_at = max((sign.at for sign in signs), default=-inf)
     if standstill.now - last_at > MAX_EVIDENCE_AGE_S:
-        return Waiting(Commits.NOT_STUCK)
+        return WriteWait(Commits.NOT_STUCK)
     commits = standstill.commits
     certain_at = min((sign.at for sign in signs if not (sign.may_be_lost and may_have_lost_writes)), default=inf)
     if min(last_at, commits.read_at) - certain_at >= STALLED_S and in_contact_at > certain_at:
-        return Waiting(Commits.STUCK, since=certain_at)
+        return WriteWait(Commits.STUCK, since=certain_at)
     # Under load some writes always wait, so one reading is suspect only before any commit was seen.
     is_suspect = commits.read_at > min(sign.at for sign in signs) or commits.grew_at == -inf
-    return Waiting(Commits.SEEM_STUCK if is_suspect and standstill.now - last_at < STALLED_S else Commits.NOT_STUCK)
+    return WriteWait(Commits.SEEM_STUCK if is_suspect and standstill.now - last_at < STALLED_S else Commits.NOT_STUCK)
