@@ -105,9 +105,9 @@ async def test_a_search_does_not_go_down_until_a_trial_passes_by_luck(tenths, ex
 
 async def test_a_search_ends_at_once_if_its_load_is_denied():
     async with MisbehavingCluster(Case("denial")) as cluster:
-        line = "capacity --scenario write-10u --rate 6 --step 2 --json"
+        line = "capacity --scenario write-10u --rate 6 --step 2"
         ended = await run_command(line, cluster, cluster.events)
-    assert (ended.exit_code, len(ended.document["capacity"]["trials"]), reasons_of(ended)) == (1, 1, {"denied"})
+    assert (ended.exit_code, len(ended.recorded.of(ScenarioStarted)), reasons_of(ended)) == (1, 1, {"denied"})
 
 
 async def test_a_seeded_key_that_is_lost_without_a_fault_fails_the_run():
