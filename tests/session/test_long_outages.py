@@ -98,15 +98,17 @@ async def test_a_killed_node_was_down_although_its_polls_time_out_while_it_start
 
 
 @pytest.mark.heavy
-@pytest.mark.parametrize(("outage_s", "words"), [(12.0, ["long write downtime"]), (7.5, [])])
+@pytest.mark.parametrize(
+    ("outage_s", "exit_code", "words"), [(12.0, 1, ["too many requests failed", "long write downtime"]), (7.5, 0, [])]
+)
 @simulated
-async def test_a_run_warns_of_downtime_that_outlasts_a_usual_election(outage_s, words):
+async def test_a_run_warns_of_downtime_that_outlasts_a_usual_election(outage_s, exit_code, words):
     async with SimulatedCluster() as cluster:
         cluster.later(4.0, lambda: cluster.lose_leader(outage_s))
         ended = await run_command("--scenario write-1u --duration 20", OWN)
     (outage,) = ended.result.outages
     assert outage.seconds == pytest.approx(outage_s, abs=0.5)
-    assert (ended.exit_code, words_of(ended.session.result)) == (0, words)
+    assert (ended.exit_code, words_of(ended.session.result)) == (exit_code, words)
 
 
 @pytest.mark.heavy
@@ -114,7 +116,7 @@ async def test_a_run_warns_of_downtime_that_outlasts_a_usual_election(outage_s, 
 async def test_all_views_of_the_saved_run_have_the_warning():
     async with SimulatedCluster() as cluster:
         cluster.later(4.0, lambda: cluster.lose_leader(12.0))
-        ended = await run_command("--scenario write-1u --duration 20", OWN)
+        ended = await run_command("--scenario write-1u --duration 20 --threshold failures.rate<90%", OWN)
     assert said_by_all(ended.session.settings.output_dir) == ("passed with warnings: long write downtime", 0)
 
 
