@@ -75,7 +75,7 @@ async def test_a_member_that_catches_up_says_so_and_is_not_counted(tmp_path):
         assert "n3 catching up: 2 of 3 voters up" in board.text()
         await board.press("m", "e")
         await board.drawn()
-        assert "▲ The cluster is not ready: n3 catching up." in board.text()
+        assert "A drill needs every node: n3 is catching up" in board.text()
 
 
 @pytest.mark.heavy

@@ -77,19 +77,23 @@ def cause_of(finding: Finding, findings: Sequence[Finding]) -> Finding | None:
         return restart
     if finding.kind in (StoppedEarly.kind, NothingMeasured.kind):
         return next((other for other in findings if any(map(FileEndedRun.read, other.statements))), None)
-    if finding.kind == RequestsDenied.kind:
-        return next((other for other in findings if _has_failed_by_denials(other)), None)
-    waited = next((other for other in findings if other.kind == AllUsersWaited.kind), None)
-    if waited is not None and finding.kind == RequestsHung.kind:
-        return waited
+    if (failure := _failure_of_same_requests(finding, findings)) is not None:
+        return failure
     power_cut = next((other for other in findings if other.brief == Reason.NOT_RESTARTED), None)
     if power_cut is not None and finding is not power_cut and finding.brief in _OF_A_LOST_QUORUM:
         return power_cut
     return node_or_election_behind(finding, findings)
 
 
-def _has_failed_by_denials(finding: Finding) -> bool:
-    return any(too_many.were_denied for too_many in filter(None, map(TooManyFailures.read, finding.statements)))
+def _failure_of_same_requests(warning: Finding, findings: Sequence[Finding]) -> Finding | None:
+    """Return the finding that decides the run by the denied or hung requests that the ``warning`` is about."""
+    for other in findings:
+        if warning.kind == RequestsHung.kind and other.kind == AllUsersWaited.kind:
+            return other
+        too_many = filter(None, map(TooManyFailures.read, other.statements))
+        if warning.kind == RequestsDenied.kind and any(statement.were_denied for statement in too_many):
+            return other
+    return None
 
 
 def _is_unobserved_time_of_restart(finding: Finding, restart: Finding) -> bool:

@@ -207,9 +207,7 @@ class Meter:
         failure = None
         if exception:
             failure = self._classify_failure(exception, response, node, url)
-            if target:
-                failure.node = self._node_by_address.get(_origin_of(target), UNKNOWN_NODE)
-                node = self._first_node(response, node)
+            node = self._first_node(failure, response, node, target)
         at = now()
         self.last_request_at = at
         sent_at = at - (took_ms or 0.0) / 1000
@@ -234,9 +232,11 @@ class Meter:
         if failure.cause not in REFUSAL_CAUSES:  # neither throttled nor denied
             self.stalls.begin_think_time(number, at)  # the time until its next request is no part of its stall
 
-    def _first_node(self, response: Any, reported_node: str) -> str:
-        """Return the node that a redirected and failed request was sent to first, and counts for. Locust may have
-        reported the redirect's target instead."""
+    def _first_node(self, failure: RequestFailure, response: Any, reported_node: str, target: str) -> str:
+        """Return the node that a failed request was sent to first, and counts for. If it was redirected to the URL
+        ``target``, which Locust may have reported instead, note that as the failure's node."""
+        if target:
+            failure.node = self._node_by_address.get(_origin_of(target), UNKNOWN_NODE)
         number = self.user_numbers.get(getcurrent())
         if number is None or not failed_at_redirect_target(response):
             return reported_node
