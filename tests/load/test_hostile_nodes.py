@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 
 from confman_tui.clients.failure_causes import Cause
+from confman_tui.history.operation import Kind
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.measurement.sample import SecondSample
 from confman_tui.measurement.saturation import GeneratorBoundDetector
@@ -193,7 +194,9 @@ def test_a_200_with_something_else_is_a_wrong_answer(engine, the_plan):
     assert outcome.requests >= len(STRANGE)
     assert only(outcome, Cause.WRONG_ANSWER)
     assert outcome.error_texts == {"wrong answer": outcome.requests}
-    assert book.outcomes() <= {WriteOutcome.UNKNOWN}
+    logged = {(operation.kind, operation.outcome) for operation in book.operations}
+    of_reads = (Kind.OTHER_KEY_READ, WriteOutcome.ACKNOWLEDGED)
+    assert logged == {(Kind.PUT, WriteOutcome.UNKNOWN) if the_plan.write_share else of_reads}
 
 
 @pytest.mark.heavy

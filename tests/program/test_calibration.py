@@ -25,12 +25,12 @@ class Writer(FastHttpUser):
 """
 
 
-def run_on(takes, line, folder):
+def run_on(takes, line, folder, exit_code=0):
     timed = TimedCluster(takes)
     with LyingCluster(None, timed) as cluster:
         flags = ["--headless", "--json", "--no-cleanup", "--nodes", cluster.nodes]
         done = program.run([*flags, *line.split()], folder)
-    assert done.returncode == 0, done.stderr
+    assert done.returncode == exit_code, done.stderr
     (reported,) = json.loads(done.stdout)["scenarios"]
     return reported, timed.log
 
@@ -100,10 +100,12 @@ def test_a_locustfile_is_measured_from_its_first_user_to_its_stop(tmp_path, last
     assert threshold["value"] == pytest.approx(lowest_rate_in(log, until_s=reported["window_s"]), rel=0.2)
 
 
-@pytest.mark.parametrize(("takes", "hung"), [(all_hang(1, 60, otherwise=0.05), 10), (constant(1.7), 0)])
-def test_a_locustfile_warns_only_of_requests_that_hung_unusually_long(tmp_path, takes, hung):
+@pytest.mark.parametrize(
+    ("takes", "hung", "exit_code"), [(all_hang(1, 60, otherwise=0.05), 10, 11), (constant(1.7), 0, 0)]
+)
+def test_a_locustfile_warns_only_of_requests_that_hung_unusually_long(tmp_path, takes, hung, exit_code):
     (tmp_path / "writer.py").write_text(LOCUSTFILE.format(start_up_s=0))
-    reported, _ = run_on(takes, "-f writer.py --reads leader --duration 3 --workers 2", tmp_path)
+    reported, _ = run_on(takes, "-f writer.py --reads leader --duration 3 --workers 2", tmp_path, exit_code)
     assert reported["hung_requests"] == hung
     assert ("requests hung" in [reason["word"] for reason in reported["reasons"]]) == bool(hung)
     assert reported["lower_bounds"] == (["client_stall_s"] if hung else [])
