@@ -17,7 +17,7 @@ from confman_tui.results.verdict import Verdict, label_of, verdict_of
 from confman_tui.results.warmth import Warmth
 from confman_tui.settings.scenarios import shown_run_name
 
-SCHEMA_VERSION = 11
+SCHEMA_VERSION = 12
 """Version of ``run.json``, to be raised by one with every addition."""
 
 CountingRules = dict[str, tuple[str, ...]]
@@ -87,6 +87,15 @@ class ClusterInfo(msgspec.Struct, frozen=True, kw_only=True):
         return self.context or first.partition("://")[2]
 
 
+class NodeSettings(msgspec.Struct, frozen=True, kw_only=True):
+    """The settings that local .NET nodes were started with, apart from what is named like a secret."""
+
+    values: dict[str, bool | int | float | None] = {}
+    """The numbers and booleans that were in effect, by a name such as ``Audit.Enabled``; None where nodes differed."""
+    hash: str = ""
+    """Of all their settings files and variables, strings included."""
+
+
 class Build(msgspec.Struct, frozen=True, kw_only=True):
     """The code that the nodes ran, if all of them were processes on this machine."""
 
@@ -98,6 +107,10 @@ class Build(msgspec.Struct, frozen=True, kw_only=True):
     """Whether files had changed since a node's start, so that they were not what it ran."""
     processes: tuple[str, ...] = ()
     """Identifies the nodes' processes."""
+    runtime_hash: str = ""
+    """A hash of .NET's ``runtimeconfig.json``, which is part of a build but not of ``hashes``; empty if unknown."""
+    settings: NodeSettings | None = None
+    """None if not recorded."""
 
 
 class ManifestMetrics(msgspec.Struct, frozen=True, kw_only=True):
@@ -236,6 +249,8 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True):
     """The most entries that a Confman node had committed since its start, before the seeding for the run or for its
     suite, series or first repeat; None if unknown."""
     warmth: Warmth = Warmth.UNKNOWN
+    audit_trail: bool | None = None
+    """Whether Confman's audit trail was on; None if unknown."""
     writer_pid: int | None = None
     writer_started: float | None = None
     """The start time of the writing process, to detect a reused PID."""

@@ -30,6 +30,7 @@ _LAST_RELEASE_BY_SCHEMA: Final[dict[int, Release]] = {
     9: (0, 11),
     10: (0, 12),
     11: (0, 13),
+    12: (0, 14),
 }
 
 

@@ -126,7 +126,7 @@ _MAPS = {
     "drill": {"spread"},
     "experiment": {"samples[].measurements[].values"},
     "environment": {"versions", "settings.keys"},
-    "manifest": {"versions"},
+    "manifest": {"versions", "build.settings.values"},
     "watch": {"elections"},
 }
 """Objects whose values all have one shape. Their keys are data, or else must be named in the object's description."""
