@@ -245,10 +245,10 @@ def _comparison_with_previous_suite(session: Session) -> ResultPage | None:
     scenarios = session.result.scenarios
     if len(scenarios) < 2 or not any(result.comparison for result in scenarios):
         return None
-    from confman_tui.commands.compared_suites import overview_of_last_suite
+    from confman_tui.commands.compare import overview_of_suite
     from confman_tui.storage.runs.run_store import RunStore
 
-    return overview_of_last_suite(RunStore(session.settings.output_dir), {run.run_id for run in session.result.runs})
+    return overview_of_suite(RunStore(session.settings.output_dir), scenarios[-1].run_id)
 
 
 def run_watch(settings: Settings, make_local_cluster: MakeLocalCluster, run_task: TaskRunner = _run_task) -> int:

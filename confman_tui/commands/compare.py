@@ -5,8 +5,6 @@ import sys
 from collections.abc import Sequence
 from dataclasses import replace
 
-from confman_tui.commands.compared_suites import NoComparableRunError, compare_with_earlier
-from confman_tui.commands.paired_runs import compare_all
 from confman_tui.core.errors import (
     EXIT_INCONCLUSIVE,
     EXIT_OK,
@@ -16,22 +14,28 @@ from confman_tui.core.errors import (
     UsageError,
     exit_code_of,
 )
-from confman_tui.presentation.building.comparisons import comparison_page, noise_section
+from confman_tui.presentation.building.comparisons import comparison_page, noise_section, overview_page
+from confman_tui.presentation.page import ResultPage
 from confman_tui.presentation.renderers.markdown import render_markdown
 from confman_tui.presentation.renderers.plain_text import render_text
+from confman_tui.presentation.tables.comparison_notes import sides_title
 from confman_tui.presentation.tables.terminal import terminal_of
 from confman_tui.results.comparison.documents import comparisons_document
 from confman_tui.results.comparison.model import ComparisonVerdict, RunComparison
 from confman_tui.results.comparison.text import worse_metrics_text
-from confman_tui.results.suites import suites_among
 from confman_tui.settings import Settings
 from confman_tui.settings.command_table import COMPARE
 from confman_tui.settings.setting import PROGRAM
-from confman_tui.storage.previous_suite import MAX_SUITES_TRIED
+from confman_tui.storage.runs.baseline import NoBaselineError, compare_with_baseline, with_its_group
+from confman_tui.storage.runs.paired_runs import compare_all
 from confman_tui.storage.runs.run_store import RunStore, StoredRun, is_in_progress
 
 SIDE_SEPARATOR = ".."
 _USAGE = f"{PROGRAM} {COMPARE} takes two runs, suites or labels, as A B or A{SIDE_SEPARATOR}B"
+_INCONCLUSIVE_TEXTS = {
+    ComparisonVerdict.RULES_DIFFER: "a metric of {} was measured differently; measure both sides with one version",
+    ComparisonVerdict.TRAILS_DIFFER: "a metric of {} was not checked, because the audit trails differ",
+}
 _UNCHECKED_WARNINGS = {
     ComparisonVerdict.TOO_FEW: "too few runs to check every metric of {}",
     ComparisonVerdict.NOT_SEPARATED: "the changes in {} are not separated from drift, so only a large one would fail",
@@ -46,10 +50,12 @@ def run_compare(settings: Settings) -> tuple[str, int]:
     store = RunStore(settings.output_dir)
     if settings.json and settings.markdown:
         raise UsageError("--json and --markdown are mutually exclusive")
+    comparisons: Sequence[RunComparison]
+    problems: Sequence[str]
     if settings.words:
         comparisons, problems = compare_all(*sides_of(store, settings.words), anyway=settings.anyway)
     else:
-        comparisons, problems = _compare_last_suites(store, anyway=settings.anyway)
+        comparisons, problems = _compare_newest(store, anyway=settings.anyway)
     for problem in store.problems:
         _print_error(problem)
     if settings.json:
@@ -74,32 +80,53 @@ def run_compare(settings: Settings) -> tuple[str, int]:
     return text, exit_code_of(reasons)
 
 
-def _compare_last_suites(store: RunStore, *, anyway: bool) -> tuple[list[RunComparison], list[str]]:
-    saved = suites_among(store.runs()) if store.output_dir.exists() else []
-    suites = [suite for suite in saved if not any(map(is_in_progress, suite.runs))]
-    for suite in suites[:MAX_SUITES_TRIED]:
-        try:
-            compared = compare_with_earlier(store, suites, suite.id, anyway=anyway)
-        except NoComparableRunError:
+def _compare_newest(store: RunStore, *, anyway: bool) -> tuple[Sequence[RunComparison], Sequence[str]]:
+    """Compare the newest run or suite that has ended with its baseline. A series stands for its steps. A watch, an
+    experiment and a hunt have no baseline, and don't count."""
+    saved = store.stored(store.runs()) if store.output_dir.exists() else ()
+    for run in saved:
+        kind = run.manifest.kind
+        if run.manifest.parent or not (kind.has_own_load or kind.has_steps):
             continue
-        if suite is not saved[0]:
-            _print_error(f"the last suite, {saved[0].id}, can't be compared, so these are two earlier ones")
-        return list(compared.comparisons), list(compared.problems)
-    raise UsageError(f"no two comparable suites are saved in {store.output_dir}; {_USAGE}")
+        own = with_its_group(run, saved)
+        if any(is_in_progress(member.manifest) for member in own):
+            continue
+        try:
+            compared = compare_with_baseline(own, saved, anyway=anyway)
+        except NoBaselineError as error:
+            raise UsageError(f"the newest is {run.manifest.suite or run.id}. {error} {_USAGE}") from error
+        return compared.comparisons, compared.problems
+    raise UsageError(f"no run that has ended is saved in {store.output_dir}; {_USAGE}")
+
+
+def overview_of_suite(store: RunStore, run_id: str) -> ResultPage | None:
+    """Compare the suite of this run as ``C`` does. Since nobody asked for it, return None if the run is in no suite, if
+    that fails, or if the baseline measured another cluster."""
+    try:
+        saved = store.stored(store.runs())
+        run = next((run for run in saved if run.id == run_id and run.manifest.suite), None)
+        if run is None:
+            return None
+        compared = compare_with_baseline(with_its_group(run, saved), saved)
+    except UsageError, OSError:
+        return None
+    if len({run.manifest.cluster.name for run in compared.runs}) > 1:
+        return None
+    sides = f"suites: {sides_title(compared.comparisons)}"
+    return overview_page(compared.comparisons, compared.problems, last_line=sides)
 
 
 def regression_reasons(comparisons: Sequence[RunComparison]) -> list[ExitReason]:
     """Return what ``--fail-on worse`` makes of the comparisons: a failure, or warnings of what it could not check. A
-    metric that was measured differently could be worse by any amount, so then the comparison is inconclusive."""
+    metric that was measured differently, or on another audit trail, could be worse by any amount, so then the
+    comparison is inconclusive."""
     if worse := worse_metrics_text(comparisons):
         return [ExitReason(EXIT_REGRESSION, f"worse: {worse}")]
     reasons = []
-    if names := _titles_with(ComparisonVerdict.RULES_DIFFER, comparisons):
-        text = f"a metric of {names} was measured differently; measure both sides with one version"
-        reasons.append(ExitReason(EXIT_INCONCLUSIVE, f"--fail-on worse: {text}"))
-    for verdict, text in _UNCHECKED_WARNINGS.items():
-        if names := _titles_with(verdict, comparisons):
-            reasons.append(ExitReason(EXIT_OK, f"--fail-on worse: {text.format(names)}"))
+    for code, texts in ((EXIT_INCONCLUSIVE, _INCONCLUSIVE_TEXTS), (EXIT_OK, _UNCHECKED_WARNINGS)):
+        for verdict, text in texts.items():
+            if names := _titles_with(verdict, comparisons):
+                reasons.append(ExitReason(code, f"--fail-on worse: {text.format(names)}"))
     return reasons
 
 

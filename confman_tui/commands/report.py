@@ -7,7 +7,6 @@ from io import TextIOWrapper
 from pathlib import Path
 
 from confman_tui.commands.compare import SIDE_SEPARATOR, sides_of
-from confman_tui.commands.paired_runs import compare_all
 from confman_tui.commands.report_files import (
     HTML,
     JUNIT,
@@ -22,6 +21,7 @@ from confman_tui.core.errors import EXIT_OK, UsageError
 from confman_tui.settings import Settings
 from confman_tui.settings.command_table import REPORT
 from confman_tui.settings.setting import PROGRAM
+from confman_tui.storage.runs.paired_runs import compare_all
 from confman_tui.storage.runs.run_store import RunStore, StoredRun
 
 _MAX_RUNS_PER_REPORT = 20

@@ -12,7 +12,6 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from confman_tui.commands.paired_runs import compare_all
 from confman_tui.commands.shared_report import save_shared_report
 from confman_tui.core.errors import ConfmanTuiError, ResultsError, UsageError
 from confman_tui.core.paths import ensure_output_folder
@@ -40,6 +39,7 @@ from confman_tui.results.manifest import Manifest
 from confman_tui.results.reasons.own_findings import unsaved_file_finding
 from confman_tui.settings.options.results import format_of_file
 from confman_tui.storage.files.output_folder import os_error_text, replacing
+from confman_tui.storage.runs.paired_runs import compare_all
 from confman_tui.storage.runs.run_data import load_with_earlier_repeats
 from confman_tui.storage.runs.run_store import RunStore, StoredRun
 

@@ -22,6 +22,7 @@ from confman_tui.results.series import RunSeries
 from confman_tui.settings import scenarios
 from confman_tui.storage.files.locust_stats import STATS_FILE_SUFFIX, read_stats
 from confman_tui.storage.files.output_folder import os_error_text, reporting_errors
+from confman_tui.storage.files.published import is_as_published
 from confman_tui.storage.files.series_files import SERIES_SUFFIXES, series_document
 from confman_tui.storage.files.summary import json_document
 from confman_tui.storage.runs.result_files import read_series, read_summary
@@ -40,7 +41,8 @@ class FolderResults(msgspec.Struct, frozen=True):
 
 
 def load(directory: Path) -> FolderResults:
-    """Read the folder's summaries, or else Locust's statistics, skipping damaged files. Raises ResultsError."""
+    """Read each scenario's summary or Locust's statistics, whichever is of the later run, skipping damaged files.
+    Raises ResultsError."""
     try:
         files = [entry.name for entry in directory.iterdir() if entry.is_file()]
     except FileNotFoundError as error:
@@ -53,6 +55,7 @@ def load(directory: Path) -> FolderResults:
     names = sorted(name for name in files if not name.startswith("."))
     problems: list[str] = []
     results: dict[tuple[str, str], ScenarioResult] = {}
+    summary_paths: dict[tuple[str, str], Path] = {}
     series: list[RunSeries] = []
     newest = float("-inf")
     cluster = {}
@@ -61,20 +64,32 @@ def load(directory: Path) -> FolderResults:
             with reporting_errors(problems.append):
                 result, document = read_summary(directory / name)
                 results[result.tier, result.name] = result
+                summary_paths[result.tier, result.name] = directory / name
                 if result.outcome.ended > newest and isinstance(document.get("cluster"), dict):
                     newest = result.outcome.ended
                     cluster = document["cluster"]
     for name in names:
         which = _tier_and_scenario(name)
-        if which is not None and which not in results:
+        if which is not None and (which not in results or _was_replaced(directory / name, summary_paths[which])):
             with reporting_errors(problems.append):
-                results[which] = read_stats(directory / name, *which)
+                of_locust = read_stats(directory / name, *which)
+                # a spreadsheet that saves our own file again makes no new run of it
+                if which not in results or of_locust.outcome.requests != results[which].outcome.requests:
+                    results[which] = of_locust
     for name in names:
         if name.endswith(SERIES_SUFFIXES):
             with reporting_errors(problems.append):
                 series.append(read_series(directory / name))
     ordered = sorted(results.values(), key=_sort_key)
     return FolderResults(tuple(ordered), cluster, tuple(problems), tuple(series))
+
+
+def _was_replaced(stats: Path, summary: Path) -> bool:
+    """Return whether another program has written the statistics after our summary, as ``run_benchmark.py`` does."""
+    try:
+        return stats.stat().st_mtime > summary.stat().st_mtime and not is_as_published(stats)
+    except OSError:
+        return False
 
 
 def _tier_and_scenario(name: str) -> tuple[str, str] | None:

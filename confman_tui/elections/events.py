@@ -138,7 +138,8 @@ class LoggedEvent:
     """The shortest election timeout with which the node has started, if this is its start and it logged that."""
     size_bytes: int | None = None
     entries: int | None = None
-    """The size and the number of keys of a snapshot that has ended."""
+    audit_events: int | None = None
+    """The size, the number of keys and the number of audit events of a snapshot that has ended."""
 
 
 @dataclass(frozen=True, slots=True)

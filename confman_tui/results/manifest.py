@@ -12,6 +12,7 @@ from confman_tui.results.metrics import lost_writes, lower_bounds_in, values_in
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.run_kind import RunKind
 from confman_tui.results.series import RunSeries
+from confman_tui.results.trail_sizes import TrailSize
 from confman_tui.results.tree import AnyResult
 from confman_tui.results.verdict import Verdict, label_of, verdict_of
 from confman_tui.results.warmth import Warmth
@@ -251,6 +252,9 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True):
     warmth: Warmth = Warmth.UNKNOWN
     audit_trail: bool | None = None
     """Whether Confman's audit trail was on; None if unknown."""
+    trail_before: TrailSize | None = None
+    trail_after: TrailSize | None = None
+    """Its size by the snapshots that were logged nearest to the run's start and to its end; None if none was seen."""
     writer_pid: int | None = None
     writer_started: float | None = None
     """The start time of the writing process, to detect a reused PID."""

@@ -120,7 +120,7 @@ class Repetition(ShownPercentiles):
 
 @dataclass(frozen=True, slots=True)
 class Change:
-    """The change of one metric's mean over the repeats, from the previous run (``before``) to this run (``after``)."""
+    """The change of one metric over the repeats, from the previous run (``before``) to this run (``after``)."""
 
     measure: Measure
     before: float
@@ -128,7 +128,7 @@ class Change:
     change: float
     """Relative to ``before``: 0.03 is 3 % more."""
     noise: float | None
-    """The largest ``change`` that run-to-run variation explains; None if neither run was repeated."""
+    """The largest ``change`` in its direction that run-to-run variation explains; None if that is unknown."""
     is_large: bool = False
     """Whether ``compare`` calls the change better or worse by its size alone."""
     has_noise_band: bool = False
@@ -149,7 +149,7 @@ class Change:
 
 @dataclass(frozen=True, slots=True)
 class Comparison:
-    """The comparison with the previous run of the same settings. ``runs_before`` and ``runs_after`` count repeats."""
+    """The comparison with a baseline of the same settings. ``runs_before`` and ``runs_after`` count repeats."""
 
     kept_at: float
     """When the previous run ended, in seconds since the epoch."""

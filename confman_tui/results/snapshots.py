@@ -30,6 +30,8 @@ class NodeSnapshot:
     """Both are None unless the node logs them."""
     longest_write_s: float | None = None
     """The longest of the load's writes, failed or not, that overlapped a leader's snapshot of known length."""
+    audit_events: int | None = None
+    """None unless the node logs how many it held."""
 
 
 class RunSnapshots(msgspec.Struct, frozen=True):
@@ -70,13 +72,9 @@ class SnapshotLog:
             elif index is not None:
                 begun = self._snapshots[index]
                 seconds = round(max(0.0, event.at - begun.after_s), 3)
-                self._snapshots[index] = replace(
-                    begun, seconds=seconds, entries=event.entries, size_bytes=event.size_bytes
-                )
+                self._snapshots[index] = _with_content(replace(begun, seconds=seconds), event)
                 continue
-            self._snapshots.append(
-                NodeSnapshot(event.node, event.at, None, event.node == leader, event.entries, event.size_bytes)
-            )
+            self._snapshots.append(_with_content(NodeSnapshot(event.node, event.at, None, event.node == leader), event))
 
     def add_second(self, sample: SecondSample) -> None:
         if not sample.warmup and sample.p99_us is not None:
@@ -134,6 +132,10 @@ class SnapshotLog:
         first = bisect_right(self._seconds, snapshot.after_s, key=lambda second: second.end)
         after_last = bisect_right(self._seconds, _end_of(snapshot), key=lambda second: second.start)
         return self._seconds[first:after_last]
+
+
+def _with_content(snapshot: NodeSnapshot, event: LoggedEvent) -> NodeSnapshot:
+    return replace(snapshot, entries=event.entries, size_bytes=event.size_bytes, audit_events=event.audit_events)
 
 
 def _end_of(snapshot: NodeSnapshot) -> float:

@@ -136,7 +136,6 @@ def test_a_run_id_includes_its_repeats_and_steps(tmp_path, capsys):
 @pytest.mark.parametrize(
     ("words", "said"),
     [
-        ((), "takes two runs, suites or labels"),
         (("one",), "takes two runs, suites or labels"),
         (("one", "two", "three"), "takes two runs, suites or labels"),
         (("one..",), "takes two runs, suites or labels"),

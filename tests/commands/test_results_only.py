@@ -137,3 +137,24 @@ def test_a_scenario_of_stock_locust_that_only_failed_has_no_times(tmp_path):
     (result,) = load(tmp_path).results
     assert (result.outcome.p50_us, result.outcome.max_us) == (None, None)
     assert (result.outcome.writes_ok, result.outcome.failures) == (0, 7)
+
+
+STATS = "Type,Name,Request Count,Failure Count,Requests/s,Max Response Time\nGET,/,{0},0,9,5\n,Aggregated,{0},0,9,5\n"
+
+
+@pytest.mark.parametrize(
+    ("requests", "age_s", "is_shown"),
+    [
+        pytest.param(77, -60, True, id="a later run of Locust"),
+        pytest.param(77, 60, False, id="an earlier one"),
+        pytest.param(None, -60, False, id="our own file, saved again"),
+    ],
+)
+def test_the_newest_run_of_a_scenario_is_shown(tmp_path, requests, age_s, is_shown):
+    ours = save_result(result_samples.result("write-1u"), result_samples.settings_for(tmp_path), result_samples.CLUSTER)
+    stats = tmp_path / "small-write-1u_stats.csv"
+    stats.write_text(STATS.format(requests or ours.outcome.requests))
+    written = (tmp_path / "small-write-1u_summary.json").stat().st_mtime - age_s
+    os.utime(stats, (written, written))
+    (shown,) = load(tmp_path).results
+    assert (shown.outcome.requests, shown.users) == ((77, 0) if is_shown else (ours.outcome.requests, ours.users))

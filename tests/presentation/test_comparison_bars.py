@@ -12,13 +12,14 @@ from confman_tui.presentation.graphs.of_latency import compared_percentiles_grap
 from confman_tui.presentation.html.rendering import render_html
 from confman_tui.presentation.renderers.markdown import render_markdown
 from confman_tui.presentation.renderers.plain_text import render_text
-from confman_tui.results.comparison.compare import compare_results, compare_runs
+from confman_tui.results.comparison.compare import compare_runs
 from confman_tui.results.comparison.model import UncomparedRows
 from confman_tui.results.latencies import Latencies
 from confman_tui.results.manifest import ClusterInfo
 from tests.support.compared_runs import in_turn, keep, keep_drill, manifest, result_of_seed, rounds_of
 from tests.support.pages import comparison_text, unwrapped
 from tests.support.result_samples import START
+from tests.support.suite_runs import compare_results
 
 BUSY = GeneratorBound(9, "no core was free", "", bottleneck=Bottleneck.OTHER_PROGRAMS)
 

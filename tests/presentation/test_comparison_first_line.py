@@ -156,7 +156,11 @@ def test_the_subject_is_as_broad_as_the_rows_allow(factors, answer):
         ({"p50": 3, "rps": 20}, ["req/s"], "worse: throughput is 20× lower, and reads are 3× slower"),
         ({"p99": 4}, ["p99 ms"], "worse: p99 is 4× as long"),
         ({"p50": 0.2, "rps": 0.01}, [], "better: reads are 5× as fast"),
-        ({"rps": 4, "flaw": Flaw.BUSY_MACHINE}, ["req/s"], "no clear change: throughput looks 4× lower"),
+        (
+            {"rps": 4, "flaw": Flaw.BUSY_MACHINE},
+            ["req/s"],
+            "can't judge, this machine was busy: throughput looks 4× lower",
+        ),
         ({"failed": 0.3}, ["failed %"], "failed requests rose from 0.00 to 30.3 %; overall: worse"),
     ],
 )
@@ -170,7 +174,7 @@ def test_another_metric_has_a_row_only_if_it_tells_more_than_p50(changes, furthe
 @pytest.mark.parametrize(("flaw", "reason"), [(None, "too short"), (Flaw.FEW_SUCCESSES, "small sample")])
 def test_runs_that_are_too_short_do_not_look_slower(flaw, reason):
     comparisons = [compared("read-1u", 14.5, rps=14.5, counted_s=0.2, flaw=flaw)]
-    assert overall_answer(comparisons) == "no clear change"
+    assert re.fullmatch(r"can't judge, [\w ]+", overall_answer(comparisons))
     (line,) = row_lines(comparisons, 100)
     assert line.split()[:3] == ["read-1u", "2.00", "29.0"]
     assert f"no verdict ? {reason}" in line

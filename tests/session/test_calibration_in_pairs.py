@@ -10,10 +10,10 @@ from pathlib import Path
 import pytest
 
 from confman_tui.commands.compare import sides_of
-from confman_tui.commands.paired_runs import compare_all
 from confman_tui.results.curve import knee_of
 from confman_tui.results.tree import runs_in
 from confman_tui.session.events import ScenarioEnded, SeriesEnded
+from confman_tui.storage.runs.paired_runs import compare_all
 from confman_tui.storage.runs.run_store import RunStore
 from tests.support.all_pairs import all_pairs
 from tests.support.simulation import engine

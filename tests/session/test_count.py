@@ -6,7 +6,6 @@ from pathlib import Path
 import pytest
 
 from confman_tui.commands.compare import sides_of
-from confman_tui.commands.paired_runs import compare_all
 from confman_tui.load.metrics import totals
 from confman_tui.presentation.building.count_time import time_tile
 from confman_tui.presentation.building.series_page import series_page
@@ -14,6 +13,7 @@ from confman_tui.results.comparison.model import ComparisonVerdict, SidesFlaw
 from confman_tui.results.series_text import series_headline_texts
 from confman_tui.session.events import SeriesEnded
 from confman_tui.storage.runs.manifest_file import read_manifest
+from confman_tui.storage.runs.paired_runs import compare_all
 from confman_tui.storage.runs.result_files import read_summary
 from confman_tui.storage.runs.run_store import RunStore
 from tests.support.simulation import engine

@@ -11,11 +11,7 @@ from msgspec import structs
 
 from confman_tui import cli
 from confman_tui.cluster.injected_fault import BY_USER
-from confman_tui.commands.compared_suites import (
-    NoComparableRunError,
-    compare_with_previous_suite,
-    overview_of_last_suite,
-)
+from confman_tui.commands.compare import overview_of_suite
 from confman_tui.core.errors import EXIT_DATA_LOSS
 from confman_tui.core.machine.processes import identity_of
 from confman_tui.core.text.numbers import milliseconds
@@ -31,10 +27,11 @@ from confman_tui.session.events import ScenarioEnded, ScenarioStarted
 from confman_tui.session.running.activities import Activity, ActivityRunner
 from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.settings.scenarios import GROUPS
+from confman_tui.storage.runs.baseline import NoBaselineError
 from confman_tui.storage.runs.manifest_file import write_manifest
 from confman_tui.storage.runs.run_store import RunStore
 from confman_tui.tui.saved_runs.listing import RunMarker
-from confman_tui.tui.saved_runs.reading import list_runs
+from confman_tui.tui.saved_runs.reading import compare_with_previous, list_runs
 from confman_tui.tui.saved_runs.row_marks import find_marks
 from tests.support.lying_servers import WritesOfTheRun
 from tests.support.repositories import commit_all
@@ -57,6 +54,10 @@ def store():
 
 def latest_suite(store):
     return suites_among(store.runs())[0]
+
+
+def compare_latest_suite(store):
+    return compare_with_previous(store, latest_suite(store).runs[0].id, with_its_suite=True)
 
 
 def command(capsys, line):
@@ -101,9 +102,9 @@ async def test_no_cleanup_keeps_the_keys_and_the_refusal_says_what_to_do(store):
     assert second[0].entries_before > first[-1].entries_before
     assert not any(map(shown_comparison, second))
     with pytest.raises(
-        NoComparableRunError, match=rf"keys at start: {FEW_KEYS} against \d+: start both from the seeded data"
+        NoBaselineError, match=rf"keys at start: {FEW_KEYS} against \d+: start both from the seeded data"
     ):
-        compare_with_previous_suite(store, latest_suite(store).id)
+        compare_latest_suite(store)
 
 
 async def test_a_queued_suite_keeps_its_order_beside_single_scenarios(store):
@@ -141,13 +142,13 @@ async def test_the_changes_are_from_the_last_comparable_suite_of_any_session(sto
                 session.cluster.incidents.fault_tracker.undo_all(by=BY_USER)
             await recorded.until(lambda: not runner.busy)
         results = await suite_in_dashboard(cluster, "--duration 2")
-    compared = compare_with_previous_suite(store, latest_suite(store).id)
+    compared = compare_latest_suite(store)
     disturbed = suites_among(store.runs())[1]
     first, *_ = compared.comparisons
     if mishap == "other settings":
         assert changes_are_from(results, comparable)
         assert [comparison.old.ids for comparison in compared.comparisons] == [(run.run_id,) for run in comparable]
-        assert first.notes[0] == f"skipped, for lack of a comparable scenario: {disturbed.id}"
+        assert first.notes[0] == f"skipped {disturbed.id}, as not comparable"
     else:
         assert first.old.ids == (disturbed.runs[0].id,)
         assert results[0].comparison.kept_at == disturbed.runs[0].ended
@@ -160,8 +161,8 @@ async def test_the_first_suite_has_nothing_to_compare_with(store):
     async with SimulatedCluster() as cluster:
         results = await suite_in_dashboard(cluster)
     assert not any(result.comparison for result in results)
-    with pytest.raises(NoComparableRunError, match="Run it again after a change"):
-        compare_with_previous_suite(store, latest_suite(store).id)
+    with pytest.raises(NoBaselineError, match="Run it again after a change"):
+        compare_latest_suite(store)
 
 
 @pytest.mark.parametrize("repeat", [1, pytest.param(3, marks=pytest.mark.slow)])
@@ -179,7 +180,7 @@ async def test_slower_writes_give_the_reads_a_change_with_both_key_counts_and_no
     assert changes["rps"] == pytest.approx(-0.4, abs=0.05)
     assert differing_key_counts(after["write-1u"]) is None
     marks = find_marks(store, [result.run_id for result in after.values()], lambda: True)
-    compared = {one.name: one for one in compare_with_previous_suite(store, latest_suite(store).id).comparisons}
+    compared = {one.name: one for one in compare_latest_suite(store).comparisons}
     assert list(compared) == list(ALL)
     for name in ("read-1u", "read-10u"):
         result = after[name]
@@ -194,7 +195,7 @@ async def test_two_scenarios_with_one_name_are_each_compared_with_their_own_earl
     async with SimulatedCluster() as cluster, open_session(flags, cluster, interactive=True) as opened:
         for _ in range(2):
             await request_scenarios(*opened, ALL)
-    compared = compare_with_previous_suite(store, latest_suite(store).id)
+    compared = compare_latest_suite(store)
     assert not compared.problems
     assert [one.title for one in compared.comparisons[:2]] == ["write-4u (write-1u)", "write-4u (write-10u)"]
     assert [(one.name, one.old.runs, one.new.runs) for one in compared.comparisons[:2]] == [("write-4u", 1, 1)] * 2
@@ -304,12 +305,12 @@ async def test_the_summary_of_a_suite_names_its_leader_changes(is_killed):
 async def test_the_summary_after_a_second_suite_has_the_verdict_and_then_the_comparison(store, capsys):
     async with SimulatedCluster() as cluster, open_session("--duration 1", cluster, interactive=True) as opened:
         first = await request_scenarios(*opened, ALL)
-        assert overview_of_last_suite(store, [run.run_id for run in first]) is None
+        assert overview_of_suite(store, first[-1].run_id) is None
         code, refusal = command(capsys, "compare")
-        assert (code, "no two comparable suites are saved" in refusal) == (2, True)
+        assert (code, "no earlier suite is saved" in refusal) == (2, True)
         cluster.write_delay_s = SLOWER_BY_S
         second = await request_scenarios(*opened, ALL)
-    overview = overview_of_last_suite(store, [opened[0].result.runs[-1].run_id])
+    overview = overview_of_suite(store, second[-1].run_id)
     lines = session_text(session_page(opened[0].result), "", PLAIN, overview).splitlines()
     answer, *rows = command(capsys, "compare")[1].splitlines()[:8]
     assert lines[0].startswith("✓ passed")
@@ -332,16 +333,6 @@ async def test_a_headless_suite_ends_with_its_comparison_only_on_a_terminal(monk
     assert in_pipe.startswith("passed")
     assert in_pipe.count("\nread-1u ") == 1
     assert re.match(r"(?s)✓ passed.*\nread-1u [^\n]*│[^\n]* no clear change.*\nsuites: ", on_terminal), on_terminal
-
-
-async def test_compare_alone_says_when_it_passes_over_the_last_suite(store, capsys):
-    async with SimulatedCluster() as cluster:
-        for flags in ("--label first", "--label second", "--users 2 --payload 2KB"):
-            await run_command(f"--duration 1 --scenario write-1u --scenario read-1u {flags}", cluster)
-            cluster.begin_anew(None)
-    code, text = command(capsys, "compare")
-    assert code == 0
-    assert re.search(rf"(?s)old: first.*new: second.*the last suite, {latest_suite(store).id}, can't be", text)
 
 
 async def test_compare_alone_marks_a_row_that_a_suite_lacks_and_exits_by_the_verdict(store, capsys):

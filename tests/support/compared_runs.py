@@ -15,7 +15,8 @@ from confman_tui.results.manifest import ClusterInfo, Machine, Manifest, Monitor
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.run_kind import RunKind
 from confman_tui.storage.files.summary import save_result
-from confman_tui.storage.runs.manifest_file import write_manifest
+from confman_tui.storage.previous_run import PreviousRuns
+from confman_tui.storage.runs.manifest_file import read_manifest, write_manifest
 from confman_tui.storage.runs.run_store import StoredRun
 from tests.support.result_samples import CLUSTER, NODES, START, election, outcome, result, settings_for
 
@@ -114,3 +115,9 @@ def rounds_of(seed: int, count: int = 6, *, slower: float = 1.0, **changes: Any)
         fault = replace(one.fault, **changes) if one.fault else None
         rounds.append(DrillRound(number, count, fault, True, "", replace(one, fault=fault), return_s=2.0 * by))
     return tuple(rounds)
+
+
+def with_note(output_dir: Path, measured: ScenarioResult) -> ScenarioResult:
+    """Return the result of a run that has a folder, with its note on the previous run."""
+    path = output_dir / "runs" / measured.run_id
+    return PreviousRuns(output_dir).with_comparison(read_manifest(path), measured)

@@ -1,10 +1,17 @@
 """Runs of a suite with a given speed and conditions, each as its manifest and its result."""
 
+from pathlib import Path
+
+from msgspec import structs
+
 from confman_tui.clients.failure_causes import Cause
 from confman_tui.core.machine.cpu_use import CpuUse
 from confman_tui.measurement.generator_use import GeneratorUse
+from confman_tui.results.comparison.compare import compare_runs
 from confman_tui.results.manifest import ClusterInfo
 from confman_tui.results.statistics.repeats import repeated
+from confman_tui.storage.previous_run import EndedRun, with_change
+from confman_tui.storage.runs.baseline import ComparedSides
 from tests.support.compared_runs import manifest
 from tests.support.result_samples import START, outcome, result
 
@@ -29,3 +36,18 @@ def repeats(*p50s_ms, **changes):
 def failing(failures, requests=1000, cause=Cause.TIMEOUT, **totals):
     counts = {"requests": requests, "failures": failures, "writes_ok": requests - failures}
     return {"totals": {**counts, "failures_by_cause": {cause: failures}, **totals}}
+
+
+def _unsaved(side, saved, measured):
+    return (EndedRun(structs.replace(saved, id=f"{saved.id}-{side}"), Path("nowhere"), measured),)
+
+
+def compare_results(old, new, saved=()):
+    """Compare two runs, each given as its manifest and its result."""
+    return compare_runs(_unsaved("old", *old), _unsaved("new", *new), saved=saved)
+
+
+def compared_with(old, new):
+    """Return the new result with its note on the old one."""
+    sides = ComparedSides((compare_results(old, new),), (), _unsaved("old", *old), _unsaved("new", *new))
+    return with_change(new[1], sides)

@@ -5,8 +5,8 @@ import time
 import pytest
 
 from confman_tui.cluster.states import NodeState
-from confman_tui.commands.paired_runs import compare_all
 from confman_tui.session.events import ClusterChanged, Event, Phase, PhaseChanged, SeriesEnded
+from confman_tui.storage.runs.paired_runs import compare_all
 from confman_tui.storage.runs.run_store import RunStore
 from confman_tui.tui.saved_runs.overview_dialog import ComparisonOverviewDialog
 from tests.support import election_stories, result_samples, screen_runs, screen_story

@@ -28,8 +28,10 @@ _UNAVAILABLE = re.compile(r"Cluster member (\S+) is unavailable$")
 # Matches: System.Threading.Tasks.TaskCanceledException: The operation was canceled.
 _TIMED_OUT = re.compile(r"\s*System\.(Threading\.Tasks\.TaskCanceled|OperationCanceled|Timeout)Exception\b")
 _LEADER_CHANGED = re.compile(r"Leader changed to: (\S+)$")
+# Matches: Snapshot created: 203 configs, 7 namespaces, 4824 audit events, 9360280 bytes
 _SNAPSHOT_SIZE = re.compile(rf", ({NUMBER}) bytes$")
 _SNAPSHOT_ENTRIES = re.compile(rf"Snapshot created: ({NUMBER}) configs")
+_SNAPSHOT_AUDIT_EVENTS = re.compile(rf", ({NUMBER}) audit events")
 _SHUTDOWN = ("Microsoft.Hosting.Lifetime", "Application is shutting down...")
 _MAX_TRANSITION_S = 5.0
 
@@ -135,8 +137,14 @@ class DotNextParser(LogParser):
         elif message.startswith("Creating snapshot"):
             yield ParsedEvent(Kind.SNAPSHOT, reason=SNAPSHOT_BEGUN)
         elif message.startswith("Snapshot created: "):
-            size = _SNAPSHOT_SIZE.search(message)
-            entries = _SNAPSHOT_ENTRIES.match(message)
             yield ParsedEvent(
-                Kind.SNAPSHOT, size_bytes=int(size[1]) if size else None, entries=int(entries[1]) if entries else None
+                Kind.SNAPSHOT,
+                size_bytes=_number_in(message, _SNAPSHOT_SIZE),
+                entries=_number_in(message, _SNAPSHOT_ENTRIES),
+                audit_events=_number_in(message, _SNAPSHOT_AUDIT_EVENTS),
             )
+
+
+def _number_in(message: str, pattern: re.Pattern[str]) -> int | None:
+    found = pattern.search(message)
+    return int(found[1]) if found else None

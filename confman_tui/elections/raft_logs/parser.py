@@ -26,6 +26,7 @@ class ParsedEvent:
     election_timeout_ms: int | None = None
     size_bytes: int | None = None
     entries: int | None = None
+    audit_events: int | None = None
     by_peer: bool = False
     """Whether the peer did this to the node that logged it, like a vote that the candidate logs."""
     line: NodeLogLine | None = None

@@ -126,6 +126,7 @@ class RaftLogReader:
             election_timeout_ms=parsed.election_timeout_ms,
             size_bytes=parsed.size_bytes,
             entries=parsed.entries,
+            audit_events=parsed.audit_events,
             uncertainty_s=_uncertainty_s(line),
         )
 

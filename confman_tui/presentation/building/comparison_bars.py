@@ -20,10 +20,22 @@ from confman_tui.core.text.numbers import UNKNOWN_TEXT
 from confman_tui.presentation.building.comparison_bands import band_ends, band_texts, widening_handicaps
 from confman_tui.presentation.graphs.change_bars import BAND_TITLE, ChangeBar, ChangeBars
 from confman_tui.presentation.tables.comparison_notes import brief_notes, flaw_notes
-from confman_tui.presentation.tables.comparison_overview import cells_of_part, numbers_table, uncompared_rows
+from confman_tui.presentation.tables.comparison_overview import (
+    cells_of_part,
+    numbers_table,
+    uncompared_rows,
+    unjudged_rows,
+)
 from confman_tui.presentation.tables.table import Tone
 from confman_tui.results.comparison import text as words
-from confman_tui.results.comparison.answer import NO_CLEAR_CHANGE, NO_VERDICT, change_text, exact_factor_text
+from confman_tui.results.comparison.answer import (
+    NO_CLEAR_CHANGE,
+    NO_VERDICT,
+    AnswerKind,
+    answer_kind,
+    change_text,
+    exact_factor_text,
+)
 from confman_tui.results.comparison.metrics import THROUGHPUT
 from confman_tui.results.comparison.model import ComparisonVerdict, MetricComparison, NoteRank, RunComparison
 from confman_tui.results.comparison.row_change import RowChange, shown_changes, usual_changes
@@ -43,7 +55,7 @@ class _Row(NamedTuple):
 
 def overview_bars(comparisons: Sequence[RunComparison], problems: Sequence[str] = ()) -> ChangeBars:
     """Return the rows of each comparison, one for lost writes, an empty row for each scenario that was not compared,
-    and the notes that the picture does not have already."""
+    the `unjudged_rows`, and the notes that the picture does not have already."""
     numbers = numbers_table(comparisons, problems)
     titles = numbers.heading[1:]
     measure_title = _measure_title(comparisons)
@@ -57,16 +69,29 @@ def overview_bars(comparisons: Sequence[RunComparison], problems: Sequence[str] 
         rows.append(_Row(name, _empty_bar(reason), dict.fromkeys(titles, UNKNOWN_TEXT)))
 
     changes = [row.change for row in rows if row.change is not None]
+    is_all_left_out = sum(bool(change.left_out) for change in changes) == len(rows)
+    leading_row = _leading_row(rows)
+    if answer_kind(comparisons) is AnswerKind.CHANGE_WITHOUT_CAUSE:
+        rows = [_without_verdict(row) for row in rows]
+    for name, before, after in unjudged_rows(comparisons):
+        rows.append(_Row(name, ChangeBar(before=before, after=after), {}))
     numbers = replace(
         numbers,
         rows=[(row.name, *(row.cells.get(title, "") for title in titles)) for row in rows],
         notes=brief_notes(comparisons, omitted=_notes_in_picture(comparisons, changes)),
     )
     further_columns = tuple(title for title in titles if not measure_title.endswith(title))
-    picture = ChangeBars(numbers, tuple(row.bar for row in rows), _leading_row(rows), measure_title, further_columns)
-    if picture.has_one_reason and sum(bool(change.left_out) for change in changes) == len(rows):
-        return _with_full_reason(picture, comparisons, changes)
+    picture = ChangeBars(numbers, tuple(row.bar for row in rows), leading_row, measure_title, further_columns)
+    if picture.has_one_reason and is_all_left_out:  # the answer gives it
+        return structs.replace(picture, bars=tuple(structs.replace(bar, reason="") for bar in picture.bars))
     return picture
+
+
+def _without_verdict(row: _Row) -> _Row:
+    """Mark a change of unchanged nodes as neither better nor worse. Lost writes stay marked."""
+    if not row.bar.verdict or (row.change is not None and row.change.comparison.new.lost):
+        return row
+    return row._replace(bar=structs.replace(row.bar, tone="warn", mark=_MARKS["warn"], verdict=""))
 
 
 def _measure_title(comparisons: Sequence[RunComparison]) -> str:
@@ -118,18 +143,6 @@ def _rows_of_lost_writes(comparisons: Sequence[RunComparison]) -> Iterator[_Row]
         tone: Tone = "bad" if after else "plain"
         bar = ChangeBar(tone=tone, words=f"{before:,}→{after:,}", mark=_MARKS[tone])
         yield _Row("lost or diverged", bar, {})
-
-
-def _with_full_reason(
-    picture: ChangeBars, comparisons: Sequence[RunComparison], changes: Sequence[RowChange]
-) -> ChangeBars:
-    """If all rows are left out for one reason, that is given only once, so there is room for its longer form."""
-    reason = "; ".join(flaw_notes(comparisons)) or picture.bars[0].reason
-    bars = [
-        structs.replace(bar, reason=reason, explanation=_measure_text(change.row))
-        for bar, change in zip(picture.bars, changes, strict=True)
-    ]
-    return structs.replace(picture, bars=tuple(bars))
 
 
 def _notes_in_picture(comparisons: Sequence[RunComparison], changes: Sequence[RowChange]) -> set[str]:
@@ -194,7 +207,7 @@ def _words_of(change: RowChange) -> str:
         return f"{'→'.join(words.value_texts(change.row))} %"
     if change.row.better_side:
         return change_text(change)
-    if change.looks_much_worse and not change.has_slower_node:
+    if change.looks_changed:
         return f"looks {change_text(change)}" if isfinite(change.factor) else change_text(change)
     return NO_VERDICT if change.left_out else NO_CLEAR_CHANGE
 

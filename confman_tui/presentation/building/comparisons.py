@@ -21,13 +21,14 @@ from confman_tui.presentation.graphs.change_bars import BAND_TITLE
 from confman_tui.presentation.graphs.of_comparison import comparison_graphs
 from confman_tui.presentation.page import NO_TABLE, Badge, Headline, Remark, ResultPage, Section, Table, Tone
 from confman_tui.presentation.tables import comparison_notes
-from confman_tui.presentation.tables.comparison_overview import TONES, overview_table
+from confman_tui.presentation.tables.comparison_overview import TONES, overview_table, unjudged_rows
 from confman_tui.results.comparison import text as words
-from confman_tui.results.comparison.answer import band_edge_text, overall_answer
-from confman_tui.results.comparison.code_change import code_text
+from confman_tui.results.comparison.answer import AnswerKind, answer_kind, band_edge_text, overall_answer
+from confman_tui.results.comparison.code_change import SAME_BUILD, code_text, is_same_build
 from confman_tui.results.comparison.comparability import DifferenceKind, differ_in_key_count, differing_properties
 from confman_tui.results.comparison.metrics import CLIENT_STALL
 from confman_tui.results.comparison.model import ComparisonVerdict, MetricComparison, RunComparison, UncomparedRows
+from confman_tui.results.comparison.node_settings import are_same_settings
 from confman_tui.results.comparison.row_change import much_worse_changes
 from confman_tui.results.comparison.withheld import failing_side
 from confman_tui.results.verdict import State, label_of
@@ -36,6 +37,7 @@ from confman_tui.settings.setting import PROGRAM
 _DIFFERENCE_KIND_LABELS = {
     DifferenceKind.CLUSTER: "cluster",
     DifferenceKind.BUILD: "build",
+    DifferenceKind.NODE_SETTING: "setting",
     DifferenceKind.LOAD: "load or measurement",
     DifferenceKind.MINOR: "minor",
 }
@@ -80,7 +82,9 @@ def comparison_page(
 def intro_lines(comparisons: Sequence[RunComparison], experiment_key: str = "") -> tuple[str, ...]:
     """Return what follows the answer: what differed, the leading notes and, without a verdict, how large a change the
     runs could show. ``experiment_key`` is the key that starts ``ab``, where there is one."""
-    lines = [code_text(comparisons), comparison_notes.differences_text(comparisons)]
+    code = code_text(comparisons)
+    is_in_answer = code == SAME_BUILD and answer_kind(comparisons) is AnswerKind.CHANGE_WITHOUT_CAUSE
+    lines = ["" if is_in_answer else code, comparison_notes.differences_text(comparisons)]
     sensitivity = "" if _has_verdict(comparisons) else sensitivity_text(comparisons)
     lines += comparison_notes.leading_notes(comparisons)
     if sensitivity:
@@ -136,12 +140,16 @@ def _overview_section(comparisons: Sequence[RunComparison], problems: Sequence[s
 
 
 def _answer_headline(comparisons: Sequence[RunComparison], problems: Sequence[str]) -> Headline:
-    tone = TONES.get(words.overall_verdict(comparisons), "warn")
-    if tone == "bad" or any(comparison.new.lost for comparison in comparisons):
-        tone = "bad"
-    elif problems or much_worse_changes(comparisons) or any(map(_is_in_doubt, comparisons)):
+    answer = overall_answer(comparisons, problems)
+    kind = answer_kind(comparisons)
+    if any(comparison.new.lost for comparison in comparisons):
+        return Headline(Badge(GLYPH_BY_TONE["bad"], answer, "bad"))
+    if kind is AnswerKind.UNJUDGED:
+        return Headline(Badge("?", answer, "warn"))
+    tone = "warn" if kind is AnswerKind.CHANGE_WITHOUT_CAUSE else TONES.get(words.overall_verdict(comparisons), "warn")
+    if tone != "bad" and (problems or much_worse_changes(comparisons) or any(map(_is_in_doubt, comparisons))):
         tone = "warn"
-    return Headline(Badge(GLYPH_BY_TONE[tone], overall_answer(comparisons, problems), tone))
+    return Headline(Badge(GLYPH_BY_TONE[tone], answer, tone))
 
 
 def _is_in_doubt(comparison: RunComparison) -> bool:
@@ -226,12 +234,16 @@ def metrics_section(comparison: RunComparison, about: Sequence[str] = (), *, wit
         rows.append(
             (words.metric_title(row.metric), old, new, words.change_text(row), words.interval_text(row), verdict)
         )
+    tones = [TONES.get(row.verdict, "plain") for row in comparison.metrics]
+    for name, old, new in unjudged_rows([comparison]):
+        rows.append((name, old, new, "", "", ""))
+        tones.append("plain")
     table = Table(
         comparison.name,
         ("metric", *comparison.side_names, "change", "95 % interval", "verdict"),
         rows,
         comparison.notes,
-        tones=[TONES.get(row.verdict, "plain") for row in comparison.metrics],
+        tones=tones,
         optional_columns=("95 % interval", *comparison.side_names),
     )
     if not comparison.is_tested:
@@ -261,12 +273,23 @@ def _differing_settings_table(comparison: RunComparison) -> Table:
         "What differed",
         heading=("", "old", "new", "kind") if rows else (),
         rows=rows,
-        notes=[] if rows else ["Nothing in the recorded settings. Which code the nodes ran is not recorded."],
+        notes=[] if rows else [_nothing_differed_text(comparison)],
         texts=4,
         tones=tones,
         optional_columns=("kind",),
         long_columns=("new", "old"),
     )
+
+
+def _nothing_differed_text(comparison: RunComparison) -> str:
+    """Say what the table's silence does not cover."""
+    sides = (comparison.old.manifests, comparison.new.manifests)
+    are_same = are_same_settings(*sides)
+    if are_same is False:
+        return "A text among the nodes' settings."
+    answers = {"build": is_same_build(*sides), "settings": are_same}
+    unknown = " and ".join(name for name, is_same in answers.items() if is_same is None)
+    return f"Nothing that was recorded. Unknown: the nodes' {unknown}." if unknown else "Nothing that was recorded."
 
 
 def _runs_table(comparisons: Sequence[RunComparison]) -> Table:

@@ -9,7 +9,8 @@ import msgspec
 
 from confman_tui.presentation.tables.table import Table, Tone
 
-_MIN_REACH = 1.2
+_MIN_REACH = 3.0
+"""On a shorter axis, a small change would look like a large one."""
 _MAX_REACH = 30.0
 """A longer bar is cut off, or one huge change would shrink all other bars and bands to nothing."""
 _MARGIN = 1.25
@@ -46,6 +47,10 @@ class ChangeBar(msgspec.Struct, frozen=True, kw_only=True):
     """Why the band is as wide as it is, a text for each cause."""
     explanation: str = ""
     """What the bar measures, followed by the ``band_texts`` or by why there is no band."""
+
+    @property
+    def has_only_values(self) -> bool:
+        return not (self.words or self.reason)
 
 
 class ChangeAxis(msgspec.Struct, frozen=True):
@@ -101,8 +106,8 @@ class ChangeBars(msgspec.Struct, frozen=True):
     @property
     def has_one_reason(self) -> bool:
         """Whether there are several rows, all without a verdict for the same reason, which is then said once."""
-        reasons = {bar.reason for bar in self.bars}
-        return len(self.bars) > 1 and len(reasons) == 1 and all(reasons)
+        reasons = [bar.reason for bar in self.bars if not bar.has_only_values]
+        return len(reasons) > 1 and len(set(reasons)) == 1 and all(reasons)
 
     @property
     def axis(self) -> ChangeAxis:

@@ -131,8 +131,7 @@ class TextBars:
     def legend(self) -> list[StyledLine]:
         """The band's legend with the axis' tick labels, followed by footnotes with the reasons that no row shows."""
         scale = f"{_BAND} {BAND_TITLE}" if self._picture.has_bands else ""
-        widest_label = "10× " if self._axis.reach >= 2 else "1.2× "
-        min_distance = max(len(widest_label) / self._arm, _MIN_TICK_DISTANCE)
+        min_distance = max(len("10× ") / self._arm, _MIN_TICK_DISTANCE)
         for place, label in self._axis.ticks(min_distance):
             column = self._indent + self._arm + round(place * self._arm)
             label_start = column - (len(label) - 1) // 2
@@ -161,6 +160,9 @@ class TextBars:
             yield f"{mark} {rows}: {reason}"
 
     def _row(self, row: int, bar: ChangeBar) -> StyledLine:
+        if bar.has_only_values:
+            values = "" if self._values else f"{bar.before}→{bar.after}"
+            return [((self._beginning(row) + values).rstrip(), "plain")]
         if not bar.words:
             reason = _shortened(f"{bar.mark} {bar.reason}".strip(), self._width - self._indent)
             return [(self._beginning(row), "dim"), (reason, bar.tone)]

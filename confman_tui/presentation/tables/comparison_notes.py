@@ -43,9 +43,11 @@ def brief_notes(comparisons: Sequence[RunComparison], omitted: Collection[str] =
 
 
 def leading_notes(comparisons: Sequence[RunComparison]) -> list[str]:
-    """Return the notes without which the answer would mislead: that a baseline was passed over, or a side was cold."""
+    """Return the notes without which the answer would mislead: that a baseline was passed over, that an audit trail
+    has taken a verdict away, or that a side was cold."""
     notes = list(_notes_of(comparisons))
-    texts = list(dict.fromkeys(note.brief for note in notes if note.rank is NoteRank.FAILED_BASELINE))
+    for_all_rows = (NoteRank.FAILED_BASELINE, NoteRank.WITHHOLDING_TRAIL)
+    texts = list(dict.fromkeys(note.brief for note in notes if note.rank in for_all_rows))
     cold = [note for note in notes if note.rank is NoteRank.COLD_SIDE]
     if cold:
         text = _with_places(cold[0].brief, comparisons)

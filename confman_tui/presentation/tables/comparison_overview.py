@@ -1,17 +1,19 @@
 """The numbers with which every comparison begins: a row for each scenario or step."""
 
 from collections.abc import Sequence
+from itertools import chain
 
 from confman_tui.core.text.numbers import UNKNOWN_TEXT
 from confman_tui.presentation.tables.table import Table, Tone
 from confman_tui.results.comparison import text as words
-from confman_tui.results.comparison.answer import row_answer
+from confman_tui.results.comparison.answer import AnswerKind, answer_kind, row_answer
 from confman_tui.results.comparison.metrics import CAPACITY, CLIENT_STALL, FAILURE_RATE, THROUGHPUT
 from confman_tui.results.comparison.model import (
     ComparisonUnit,
     ComparisonVerdict,
     MetricComparison,
     RunComparison,
+    Side,
     UncomparedRows,
 )
 from confman_tui.results.comparison.withheld import failing_side
@@ -36,7 +38,37 @@ def overview_table(comparisons: Sequence[RunComparison], problems: Sequence[str]
         verdicts.append(reason)
         tones.append("warn")
     rows = [(*cells, verdict) for cells, verdict in zip(numbers.rows, verdicts, strict=True)]
+    for name, old, new in unjudged_rows(comparisons):
+        rows.append((name, *[""] * len(numbers.heading[1:]), f"{old}→{new}"))
+        tones.append("plain")
     return Table("", (*numbers.heading, "verdict"), rows, tones=tones)
+
+
+def unjudged_rows(comparisons: Sequence[RunComparison]) -> list[tuple[str, str, str]]:
+    """Return (name, old, new) of the longest write downtime and the largest snapshot in all scenarios, if a side had
+    one. They scatter too much for a verdict, or depend on what ran before."""
+    sides = ([one.old for one in comparisons], [one.new for one in comparisons])
+    rows = []
+    if any(side.longest_downtime_s for side in chain(*sides)):
+        old, new = map(_downtime_text, sides)
+        rows.append(("longest downtime s", old, new))
+    if any(side.largest_snapshot_bytes for side in chain(*sides)):
+        old, new = map(_snapshot_text, sides)
+        rows.append(("snapshot MB", old, new))
+    return rows
+
+
+def _downtime_text(sides: Sequence[Side]) -> str:
+    longest_s = max((side.longest_downtime_s for side in sides if side.longest_downtime_s is not None), default=None)
+    text = "none" if longest_s == 0 else words.format_value(longest_s, ComparisonUnit.SECONDS)
+    if any(run.is_downtime_lower_bound for side in sides for run in side.conditions):
+        return f"≥ {text}" if longest_s else UNKNOWN_TEXT
+    return text
+
+
+def _snapshot_text(sides: Sequence[Side]) -> str:
+    largest = max(filter(None, (side.largest_snapshot_bytes for side in sides)), default=None)
+    return words.format_value(largest, ComparisonUnit.BYTES)
 
 
 def numbers_table(comparisons: Sequence[RunComparison], problems: Sequence[str] = ()) -> Table:
@@ -113,6 +145,8 @@ def _latency_cell(compared: MetricComparison | None, old_us: float | None, new_u
 
 def _tone_of(comparison: RunComparison) -> Tone:
     tone = TONES.get(words.overall_verdict([comparison]), "plain")
+    if answer_kind([comparison]) is AnswerKind.CHANGE_WITHOUT_CAUSE:
+        tone = "warn"
     if comparison.new.lost or tone == "bad":
         return "bad"
     return "warn" if comparison.failures or failing_side(comparison.metrics) == "new" else tone

@@ -20,7 +20,6 @@ from confman_tui.results.metrics import METRICS
 from confman_tui.results.model import Change, Comparison, ScenarioResult, Unit
 from confman_tui.results.monitoring_text import monitoring_requests_text
 from confman_tui.results.reasons.of_requests import NeverSent
-from confman_tui.results.statistics.noise import relative_margin_text
 from confman_tui.results.statistics.repeats import repetitions_of
 from confman_tui.results.statistics.trend import first_seconds_differ
 from confman_tui.results.tree import ran_own_cluster
@@ -256,12 +255,12 @@ def change_text(change: Change) -> str:
     if change.noise is None or change.is_large:
         return text
     if change.within_noise:
-        return f"{text}, within the noise ({relative_margin_text(change.noise)})"
+        return f"{text}, within the noise (up to {change.noise * 100:.0f} %)"
     return f"{text}, {'more than drift explains' if change.beyond_drift else 'not separated from drift'}"
 
 
 def comparison_line(result: ScenarioResult, *, short: bool = False) -> str:
-    """Describe the change since the previous run; ``short`` gives only throughput, if its run-to-run noise is known.
+    """Describe the change since the previous run; ``short`` gives only that of the throughput of repeats.
 
     If the comparison has an answer, ``short`` gives that instead. The long form lists every change, and ends with the
     answer or with why there is none.
@@ -276,7 +275,7 @@ def comparison_line(result: ScenarioResult, *, short: bool = False) -> str:
         changes = tuple(replace(change, noise=None) for change in changes)
 
     if short:
-        checked = [change_text(change) for change in changes if change.noise is not None]
+        checked = [change_text(change) for change in changes if change.noise is not None and _has_repeats(comparison)]
         answer = comparison.answer or next(iter(checked), "")
         return f"against the saved run: {'; '.join([answer, *_baseline_clauses(comparison)])}" if answer else ""
 
@@ -286,6 +285,10 @@ def comparison_line(result: ScenarioResult, *, short: bool = False) -> str:
     when = datetime.fromtimestamp(comparison.kept_at).strftime("%Y-%m-%d %H:%M")
     earlier = f"{when} ({counted(comparison.runs_before, 'run')}, {comparison.entries_before:,} keys at start)"
     return f"{result.name} against the saved run of {earlier}: {'; '.join(filter(None, clauses))}"
+
+
+def _has_repeats(comparison: Comparison) -> bool:
+    return max(comparison.runs_before, comparison.runs_after) > 1
 
 
 def _baseline_clauses(comparison: Comparison) -> list[str]:
@@ -302,7 +305,7 @@ def _why_no_verdict_text(result: ScenarioResult, comparison: Comparison) -> str:
         return f"no verdict, because more requests failed in {_RUN_OF_SIDE[comparison.more_failures]}"
     if differing_key_counts(result) is not None:
         return f"no verdict, because this run had {result.entries_before:,} keys at start"
-    if any(change.noise is not None for change in comparison.changes):
+    if _has_repeats(comparison):
         return ""
     remedy = POINTER_TO_AB if ran_own_cluster(result) else "--repeat measures the noise"
     return f"one run each can't distinguish such a difference from noise; {remedy}"

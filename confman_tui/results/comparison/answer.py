@@ -10,15 +10,18 @@ machine was busy. It then *looks much worse*, and the answer names it too.
 worse. A change's ``speedup`` is above 1 if the new side is better. Its ``factor`` is the size of the change in either
 direction, and so at least 1.
 
-Examples: ``worse: p50 +12.0 %``, ``better: reads are 3.2× as fast``, ``no clear change``.
+Examples: ``worse: p50 +12.0 %``, ``better: reads are 3.2× as fast``, ``no clear change``,
+``can't judge, this machine was busy: writes look 3.6× slower``, ``reads are 2.7× as fast, but the build is the same``.
 """
 
 from collections.abc import Iterator, Sequence
+from enum import Enum, auto
 from math import floor, inf
 from typing import NamedTuple
 
 from confman_tui.core.text.numbers import counted
 from confman_tui.results.comparison import text as words
+from confman_tui.results.comparison.comparability import ran_unchanged_nodes
 from confman_tui.results.comparison.conditions import WARM_WRITES_FACTOR
 from confman_tui.results.comparison.metrics import THROUGHPUT
 from confman_tui.results.comparison.model import ComparisonUnit, ComparisonVerdict, RunComparison, SpeedRatio
@@ -27,15 +30,16 @@ from confman_tui.results.comparison.row_change import (
     much_worse_changes,
     row_change,
     shown_changes,
-    usual_changes,
 )
 from confman_tui.results.comparison.subjects import request_kind_of, subject_of
+from confman_tui.results.comparison.unjudged import reasons_text
 from confman_tui.results.node_timings import TIMING_LABELS, timing_text
 
 _WORSE_AND_BETTER = (ComparisonVerdict.WORSE, ComparisonVerdict.BETTER)
 _NOTABLE_TIMING_FACTOR = 2.0
 NO_VERDICT = "no verdict"
 NO_CLEAR_CHANGE = "no clear change"
+CANT_JUDGE = "can't judge"
 _NOTABLY_WORSE_FACTOR = 2.0
 
 
@@ -56,23 +60,70 @@ def row_answer(comparison: RunComparison) -> str:
     """Return the answer for one scenario alone and, if its change can get no verdict, the reason."""
     answer = _answer([comparison])
     change = row_change(comparison)
-    return f"{answer}; left out: {change.left_out}" if change and change.left_out else answer
+    has_reason = answer_kind([comparison]) is AnswerKind.UNJUDGED
+    return f"{answer}; left out: {change.left_out}" if change and change.left_out and not has_reason else answer
+
+
+class AnswerKind(Enum):
+    CHANGE = auto()
+    """A row is better or worse."""
+    CHANGE_WITHOUT_CAUSE = auto()
+    """So it is, but the nodes were unchanged, so the answer calls it neither."""
+    UNJUDGED = auto()
+    """No row is, and some can get no verdict."""
+    NO_CHANGE = auto()
+    """All rows are inside their bands."""
+
+
+def answer_kind(comparisons: Sequence[RunComparison]) -> AnswerKind:
+    if words.overall_verdict(comparisons) not in (*_WORSE_AND_BETTER, words.MIXED_ANSWER):
+        return AnswerKind.UNJUDGED if _left_out_changes(comparisons) else AnswerKind.NO_CHANGE
+    is_unchanged = all(ran_unchanged_nodes(one.old.manifests, one.new.manifests) for one in comparisons)
+    return AnswerKind.CHANGE_WITHOUT_CAUSE if is_unchanged else AnswerKind.CHANGE
 
 
 def _answer(comparisons: Sequence[RunComparison]) -> str:
     harms = _joined("; ", _lost_writes_text(comparisons), words.more_failures_text(comparisons))
-    if words.overall_verdict(comparisons) in (*_WORSE_AND_BETTER, words.MIXED_ANSWER):
-        verdict = _verdict_text(comparisons)
-    elif harms or _is_usual_metric_measured_differently(comparisons):
-        verdict = _joined(": ", NO_VERDICT, _much_worse_text(comparisons))
-    else:
-        verdict = _no_clear_change_text(comparisons)
-    return f"{harms}; overall: {verdict}" if harms else verdict
+    match answer_kind(comparisons):
+        case AnswerKind.CHANGE:
+            return _joined("; overall: ", harms, _verdict_text(comparisons))
+        case AnswerKind.CHANGE_WITHOUT_CAUSE:
+            changes = _joined(", and ", _changes_text(comparisons, contrast="and"), _much_worse_text(comparisons))
+            return f"{_joined('; ', harms, changes)}, but the build is the same"
+        case AnswerKind.UNJUDGED:
+            return _joined("; ", harms, _unjudged_text(comparisons))
+        case AnswerKind.NO_CHANGE if harms:
+            return f"{harms}; overall: {_joined(': ', NO_VERDICT, _much_worse_text(comparisons))}"
+        case AnswerKind.NO_CHANGE:
+            return _no_clear_change_text(comparisons)
 
 
-def _is_usual_metric_measured_differently(comparisons: Sequence[RunComparison]) -> bool:
-    changes = (change for comparison in comparisons for change in usual_changes(comparison))
-    return any(change.verdict is ComparisonVerdict.RULES_DIFFER for change in changes)
+def _left_out_changes(comparisons: Sequence[RunComparison]) -> list[RowChange]:
+    return [change for comparison in comparisons for change in shown_changes(comparison) if change.why_left_out]
+
+
+def _unjudged_text(comparisons: Sequence[RunComparison]) -> str:
+    """Say that rows can get no verdict, and why, with the largest change each way. If it is not all rows, count them:
+    ``can't judge 1 of 6 rows, the sample is small: write-1u looks 1.3× slower``."""
+    left_out = _left_out_changes(comparisons)
+    shown = [change for comparison in comparisons for change in shown_changes(comparison)]
+    is_all = len(left_out) == len(shown)
+    notable = [change for change in shown if change.looks_changed or change.has_slower_node]
+    notable.sort(key=lambda change: (not change.has_slower_node, not change.is_main, -change.factor))
+    slower = [change for change in notable if change.has_slower_node or change.speedup < 1][:1]
+    faster = [change for change in notable if not change.has_slower_node and change.speedup > 1][:1]
+
+    texts: list[str] = []
+    for change in (*slower, *faster):
+        if is_all and _is_worded_as_speed(change) and not change.has_slower_node:
+            subject = subject_of(change, comparisons)
+            verb = "" if texts else {"is": "looks", "are": "look"}[subject.verb]
+            texts.append(_joined(" ", subject.name, verb, subject.up_to + change_text(change)))
+        else:
+            texts.append(_difference_text(change, comparisons))
+    reasons = reasons_text([change.why_left_out for change in (*slower, *faster, *left_out) if change.why_left_out])
+    which = "" if is_all else f" {len(left_out)} of {len(shown)} rows"
+    return _joined(": ", f"{CANT_JUDGE}{which}, {reasons}", ", ".join(texts))
 
 
 def _joined(separator: str, *texts: str) -> str:
@@ -117,7 +168,7 @@ def _much_worse_text(comparisons: Sequence[RunComparison]) -> str:
 
 
 def _difference_text(change: RowChange, comparisons: Sequence[RunComparison]) -> str:
-    """Word a change that looks much worse, such as ``read-1u looks 18× slower``."""
+    """Word a change without a verdict, such as ``read-1u looks 18× slower``."""
     title = change.comparison.title
     if change.has_slower_node:
         return f"{title} has a much slower node"
@@ -142,7 +193,7 @@ def _changes_with_verdict(comparisons: Sequence[RunComparison]) -> list[RowChang
     return changes
 
 
-def _changes_text(comparisons: Sequence[RunComparison]) -> str:
+def _changes_text(comparisons: Sequence[RunComparison], contrast: str = "but") -> str:
     """Name the first change and at most one more, which is the first of these:
 
     - a change in the opposite direction: ``writes are 3× slower, but reads are 10× as fast``;
@@ -156,7 +207,7 @@ def _changes_text(comparisons: Sequence[RunComparison]) -> str:
     text = _clause(first, comparisons)
     for change in others:
         if change.verdict is not first.verdict:
-            return f"{text}, but {_clause(change, comparisons)}"
+            return f"{text}, {contrast} {_clause(change, comparisons)}"
 
     of_p50 = [change for change in others if change.is_of_p50]
     of_other_kind = [change for change in of_p50 if request_kind_of(change) != request_kind_of(first)]

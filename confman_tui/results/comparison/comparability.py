@@ -10,8 +10,9 @@ from enum import Enum, auto
 from functools import partial
 
 from confman_tui.core.text.cell_width import one_line
-from confman_tui.results.comparison.code_change import build_name
+from confman_tui.results.comparison.code_change import build_name, is_same_build, runtime_name
 from confman_tui.results.comparison.model import Side
+from confman_tui.results.comparison.node_settings import are_same_settings, differing_values
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.model import Comparison, ScenarioResult
 from confman_tui.results.monitoring_text import polling_text
@@ -39,6 +40,8 @@ class DifferenceKind(Enum):
     """The cluster under test differs. The difference is reported, and the runs are still compared."""
     BUILD = auto()
     """The build, server version or commit differs. It is treated like `CLUSTER`, but is no changed setting."""
+    NODE_SETTING = auto()
+    """One of the nodes' own settings differs. It is treated like `BUILD`."""
     MINOR = auto()
     """The difference may affect the results a little, so the comparison gets a note."""
 
@@ -117,6 +120,7 @@ _PROPERTIES: dict[DifferenceKind, dict[str, _PropertyGetter]] = {
         "file system": lambda run: run.cluster.file_system or None,
         "server version": lambda run: run.cluster.server_version or None,
         "build": build_name,
+        "runtimeconfig.json": runtime_name,
         "commit": lambda run: run.git_commit[:10] or None,
     },
     DifferenceKind.MINOR: {
@@ -178,7 +182,17 @@ def differing_key_counts(result: ScenarioResult) -> tuple[float, float] | None:
 
 
 def cluster_differences(old: Sequence[Manifest], new: Sequence[Manifest]) -> tuple[str, ...]:
-    return tuple(_difference_texts(_PROPERTIES[DifferenceKind.CLUSTER] | _PROPERTIES[DifferenceKind.BUILD], old, new))
+    texts = _difference_texts(_PROPERTIES[DifferenceKind.CLUSTER] | _PROPERTIES[DifferenceKind.BUILD], old, new)
+    return (*texts, *(f"{name}: {before} against {after}" for name, before, after in differing_values(old, new)))
+
+
+def ran_unchanged_nodes(old: Sequence[Manifest], new: Sequence[Manifest]) -> bool:
+    """Return whether Confman's nodes ran the same build, and nothing else of them or the load is known to differ. The
+    commit is only that of the working directory."""
+    if not is_same_build(old, new) or any(run.cluster.system != "Confman" for run in (*old, *new)):
+        return False
+    differing = [name for kind, name, _, _ in differing_properties(old, new) if kind is not DifferenceKind.MINOR]
+    return set(differing) <= {"commit"} and are_same_settings(old, new) is not False
 
 
 def minor_differences(old: Sequence[Manifest], new: Sequence[Manifest]) -> list[str]:
@@ -202,7 +216,7 @@ def differing_properties(
                 old_text = _join_values(_distinct_values(describe, old)) or "unknown"
                 new_text = _join_values(_distinct_values(describe, new)) or "unknown"
                 differing.append((kind, name, old_text, new_text))
-    return differing
+    return differing + [(DifferenceKind.NODE_SETTING, *difference) for difference in differing_values(old, new)]
 
 
 def same_settings(old: Manifest, new: Manifest) -> bool:

@@ -10,10 +10,9 @@ from collections.abc import Collection, Sequence
 from dataclasses import replace
 from itertools import chain
 
-import msgspec
-
 from confman_tui.core.errors import UsageError
 from confman_tui.core.text.cell_width import one_line
+from confman_tui.results.comparison.audit_trail import with_regard_to_trails
 from confman_tui.results.comparison.comparability import (
     began_with_same_keys,
     cluster_differences,
@@ -43,7 +42,6 @@ from confman_tui.results.comparison.notes import (
 from confman_tui.results.comparison.pooling import (
     PooledSamples,
     SavedRun,
-    pool_result,
     pool_runs,
     sampling_of,
     summarize_side,
@@ -52,7 +50,6 @@ from confman_tui.results.comparison.samples import compare_samples, independent_
 from confman_tui.results.comparison.warm_sides import are_known_warm
 from confman_tui.results.comparison.withheld import without_unproven_verdicts
 from confman_tui.results.manifest import Manifest
-from confman_tui.results.model import ScenarioResult
 from confman_tui.results.verdict import State
 from confman_tui.settings.setting import PROGRAM
 
@@ -72,28 +69,6 @@ def compare_runs(
     _validate_sides(old, new)
     comparison = _compare_pooled(pool_runs(old), pool_runs(new), saved, anyway=anyway)
     return replace(comparison, failures=(*_failed_runs_note("old", old), *_failed_runs_note("new", new)))
-
-
-def compare_results(
-    old: tuple[Manifest, ScenarioResult], new: tuple[Manifest, ScenarioResult], saved: Collection[Manifest] = ()
-) -> RunComparison:
-    """Compare two results of a scenario with all their repeats, even if they are not saved yet. Raises
-    NotComparableError."""
-    return _compare_pooled(_pool_repeats(*old), _pool_repeats(*new), saved, anyway=False)
-
-
-def are_comparable(old: tuple[Manifest, ScenarioResult], new: tuple[Manifest, ScenarioResult]) -> bool:
-    """Return whether `compare_runs` accepts these two runs of a scenario, whose results need not be saved yet."""
-    return not _obstacles(_pool_repeats(*old), _pool_repeats(*new))
-
-
-def _pool_repeats(manifest: Manifest, result: ScenarioResult) -> PooledSamples:
-    """Pool all repeats of one result."""
-    pooled = PooledSamples()
-    # with its group, the manifest would stand for the last repeat alone
-    pool_result(pooled, msgspec.structs.replace(manifest, group=""), result)
-    pooled.manifests = [manifest]  # `new_nodes` needs the group to find the other repeats among the saved runs
-    return pooled
 
 
 def _compare_pooled(
@@ -135,7 +110,8 @@ def _compare_pooled(
         are_warm=are_known_warm([*old.manifests, *new.manifests], saved),
     )
     rows = _without_explained_verdicts(rows, before, after)
-    notes = [*_without_overruled_notes(notes, rows), *notes_on_rules(rows)]
+    rows, on_trails = with_regard_to_trails(rows, old, new, saved)
+    notes = [*_without_overruled_notes(notes, rows), *notes_on_rules(rows), *on_trails]
 
     omitted = omitted_percentiles_text(old, metrics)
     texts = [*(note.text for note in notes), omitted, too_few_samples_text(rows, old, new)]

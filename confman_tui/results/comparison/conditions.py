@@ -11,6 +11,7 @@ import msgspec
 from confman_tui.clients.failure_causes import LOCAL_CAUSES, NOT_THE_CLUSTERS_CAUSES, Cause
 from confman_tui.core.errors import Bottleneck
 from confman_tui.measurement.outcome import RunOutcome
+from confman_tui.results import lower_bounds
 from confman_tui.results.comparison.disturbances import ClusterIncident, election_periods, fault_periods, incidents_in
 from confman_tui.results.model import ReadRole, ScenarioResult
 from confman_tui.results.node_timings import NodeTimings, node_timings_of
@@ -84,12 +85,18 @@ class RunConditions(msgspec.Struct, frozen=True):
     counted_s: float | None = None
     """The window's length, if a count and not a duration has decided it."""
     has_rate: bool = False
+    longest_downtime_s: float | None = None
+    """0 if the run's writes saw none; None if it had neither."""
+    is_downtime_lower_bound: bool = False
+    largest_snapshot_bytes: int | None = None
 
 
 def conditions_of(result: ScenarioResult, seconds: Sequence[SecondsBucket] = ()) -> RunConditions:
     """Without the run's measured ``seconds``, a fault or an election excuses all its failures."""
     machine = result.machine
     flaw = _flaw_of(result)
+    without_downtime_s = 0.0 if result.outcome.writes_ok else None
+    snapshots = () if result.snapshots is None else result.snapshots.times
     return RunConditions(
         reads_ok=result.outcome.reads_ok,
         writes_ok=result.outcome.writes_ok,
@@ -104,6 +111,9 @@ def conditions_of(result: ScenarioResult, seconds: Sequence[SecondsBucket] = ())
         is_broken=_is_broken(result, flaw),
         counted_s=result.outcome.measured_s if result.outcome.requests == result.count else None,
         has_rate=result.rate is not None,
+        longest_downtime_s=max((outage.seconds for outage in result.outages), default=without_downtime_s),
+        is_downtime_lower_bound=bool(lower_bounds.of_downtime(result)),
+        largest_snapshot_bytes=max(filter(None, (snapshot.size_bytes for snapshot in snapshots)), default=None),
     )
 
 

@@ -7,6 +7,7 @@ from confman_tui import __version__
 from confman_tui.results.comparison.answer import overall_answer
 from confman_tui.results.comparison.code_change import code_text, is_same_build
 from confman_tui.results.comparison.model import SMALL_CHANGE, ComparisonVerdict, MetricComparison, RunComparison, Side
+from confman_tui.results.comparison.node_settings import are_same_settings
 from confman_tui.results.comparison.text import more_failures_text, overall_verdict, summary_line
 from confman_tui.results.formatting import iso, rounded
 from confman_tui.results.node_timings import timings_document
@@ -43,6 +44,7 @@ def comparison_document(comparison: RunComparison) -> dict[str, Any]:
         "experiment": list(comparison.cluster_differences),
         "code": code_text([comparison]),
         "same_build": is_same_build(comparison.old.manifests, comparison.new.manifests),
+        "same_settings": are_same_settings(comparison.old.manifests, comparison.new.manifests),
         "summary": summary_line(comparison),
         "worse": [row.metric.name for row in comparison.metrics_with_verdict(ComparisonVerdict.WORSE)],
         "better": [row.metric.name for row in comparison.metrics_with_verdict(ComparisonVerdict.BETTER)],
@@ -59,6 +61,8 @@ def _side_json(side: Side) -> dict[str, Any]:
         "samples": side.samples,
         "start": iso(side.started, "microseconds"),
         "entries_before": rounded(side.entries_before, 1),
+        "longest_downtime_s": rounded(side.longest_downtime_s),
+        "largest_snapshot_bytes": side.largest_snapshot_bytes,
         "node_timings": timings_document(side.node_timings),
     }
 

@@ -1,6 +1,6 @@
-"""Tells which saved runs are passed over when a baseline is chosen for the user, and says that they were."""
+"""Tells which saved runs are passed over when a baseline is chosen for the user."""
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable
 
 from confman_tui.checks.failed_requests import MAX_FAILED_SHARE, MIN_FAILURES
 from confman_tui.core.errors import (
@@ -10,8 +10,6 @@ from confman_tui.core.errors import (
     EXIT_THRESHOLD,
     Reason,
 )
-from confman_tui.core.text.cell_width import one_line
-from confman_tui.results.comparison.model import ComparisonNote, NoteRank, RunComparison
 from confman_tui.results.manifest import Manifest, ManifestMetrics
 from confman_tui.results.verdict import State
 
@@ -27,6 +25,10 @@ def why_failed(runs: Iterable[Manifest]) -> str:
     return next((metrics.label(reason) for metrics in verdicts if (reason := _failure_of(metrics))), "")
 
 
+def has_failed_by_requests(runs: Iterable[Manifest]) -> bool:
+    return any(_failure_of_requests(run.metrics) for run in runs)
+
+
 def _failure_of(metrics: ManifestMetrics) -> str:
     """Return the reason as it is saved. Only the first reason's exit code is saved, and that of a threshold or of an
     inconclusive check comes before that of failed requests. So those are looked for among all reasons."""
@@ -35,6 +37,10 @@ def _failure_of(metrics: ManifestMetrics) -> str:
     is_harmless = metrics.exit_code in _HARMLESS_CODES or metrics.verdict in _HARMLESS_REASONS
     if metrics.state == State.FAILED and not is_harmless:
         return metrics.verdict
+    return _failure_of_requests(metrics)
+
+
+def _failure_of_requests(metrics: ManifestMetrics) -> str:
     if _has_too_many_failures_under_threshold(metrics):
         return Reason.TOO_MANY_FAILURES
     return next((reason for reason in metrics.reasons if reason in _REASONS_OF_REQUESTS), "")
@@ -45,18 +51,3 @@ def _has_too_many_failures_under_threshold(metrics: ManifestMetrics) -> bool:
     failed = metrics.failed or 0
     are_too_many = failed >= MIN_FAILURES and failed > MAX_FAILED_SHARE * (metrics.requests or 0)
     return are_too_many and {Reason.THRESHOLD_FAILED, Reason.REQUESTS_FAILED}.issubset(metrics.reasons)
-
-
-def with_failed_repeats(runs: Sequence[Manifest]) -> list[Manifest]:
-    """Return the runs that have failed, with the other repeats of each: a ``--repeat`` is passed over as a whole."""
-    failed = {run.group or run.id for run in runs if why_failed([run])}
-    return [run for run in runs if (run.group or run.id) in failed]
-
-
-def noting_failed(comparison: RunComparison, names: Sequence[str], why: str) -> RunComparison:
-    """Add the note that the suites or runs with these ``names``, newest first, were passed over."""
-    if not names:
-        return comparison
-    more = f" and {len(names) - 1} more" if len(names) > 1 else ""
-    text = f"skipped {one_line(names[0], 60)}{more}, which failed: {one_line(why, 120)}"
-    return comparison.with_first_note(ComparisonNote(text, text, NoteRank.FAILED_BASELINE))

@@ -1,7 +1,7 @@
 """The result of a comparison, as frozen values for tables, files, reports and the TUI."""
 
 from collections.abc import Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from enum import IntEnum, StrEnum, auto
 from math import inf
 from typing import Literal
@@ -36,10 +36,14 @@ class ComparisonVerdict(StrEnum):
     """The lower of the two values may really be the higher one."""
     RULES_DIFFER = "measured differently"
     """Only some of the runs followed a rule of counting that could have changed the metric."""
+    TRAILS_DIFFER = "audit trails differ"
+    """The worse side began with a larger audit trail, which can explain that."""
 
 
 UNDECIDED_VERDICTS = (ComparisonVerdict.NOT_SEPARATED, ComparisonVerdict.TOO_FEW, ComparisonVerdict.KEYS_DIFFER)
-WITHHELD_VERDICTS = (ComparisonVerdict.FAILURES_DIFFER, ComparisonVerdict.LOWER_BOUND, ComparisonVerdict.RULES_DIFFER)
+OVERRULED_VERDICTS = (ComparisonVerdict.FAILURES_DIFFER, ComparisonVerdict.LOWER_BOUND, ComparisonVerdict.TRAILS_DIFFER)
+"""These replace a verdict of better or worse."""
+WITHHELD_VERDICTS = (*OVERRULED_VERDICTS, ComparisonVerdict.RULES_DIFFER)
 
 
 class Handicap(StrEnum):
@@ -63,6 +67,8 @@ class SidesFlaw(StrEnum):
     """The runs of one side differ as much as the sides."""
     TOO_SHORT = "too short"
     """One hiccup can explain the difference between runs with a small count."""
+    TOO_FEW = "too few runs"
+    """So few runs allow neither a test nor a noise band in this metric."""
 
 
 class NoiseBand(msgspec.Struct, frozen=True):
@@ -101,9 +107,11 @@ class NoteRank(IntEnum):
     """The order in which notes get one of the overview's few places. The `LEADING_RANKS` need none."""
 
     FAILED_BASELINE = auto()
+    WITHHOLDING_TRAIL = auto()
     COLD_SIDE = auto()
-    SKIPPED_SUITE = auto()
+    SKIPPED_BASELINE = auto()
     RULES = auto()
+    TRAIL = auto()
     NODE_TIMINGS = auto()
     HANDICAP = auto()
     FLAWED_RUN = auto()
@@ -112,7 +120,7 @@ class NoteRank(IntEnum):
     MINOR = auto()
 
 
-LEADING_RANKS = (NoteRank.FAILED_BASELINE, NoteRank.COLD_SIDE)
+LEADING_RANKS = (NoteRank.FAILED_BASELINE, NoteRank.WITHHOLDING_TRAIL, NoteRank.COLD_SIDE)
 """These notes follow the answer at once, in every form of the comparison."""
 
 
@@ -276,6 +284,16 @@ class Side:
         return next((run.pacer for run in self.conditions if run.pacer), "")
 
     @property
+    def longest_downtime_s(self) -> float | None:
+        """0 if writes saw no downtime; None if no run wrote or saw one."""
+        known = [run.longest_downtime_s for run in self.conditions if run.longest_downtime_s is not None]
+        return max(known, default=None)
+
+    @property
+    def largest_snapshot_bytes(self) -> int | None:
+        return max(filter(None, (run.largest_snapshot_bytes for run in self.conditions)), default=None)
+
+    @property
     def node_timings(self) -> NodeTimings:
         return median_timings([run.node_timings for run in self.conditions])
 
@@ -314,9 +332,6 @@ class RunComparison:
     @property
     def title(self) -> str:
         return f"{self.name} {self.step}".rstrip()
-
-    def with_first_note(self, note: ComparisonNote) -> RunComparison:
-        return replace(self, notes=(note.text, *self.notes), ranked_notes=(note, *self.ranked_notes))
 
     def is_capped(self, row: MetricComparison) -> bool:
         """Return whether the row is a throughput that the load itself has set, which hides a change."""

@@ -43,13 +43,6 @@ def cold_sides(
     return {side: text for side, text in found.items() if not _has_recorded_warm_nodes(runs_of[side])}
 
 
-def side_on_new_nodes(
-    old: Sequence[Manifest], new: Sequence[Manifest], saved: Collection[Manifest] = ()
-) -> OldOrNew | None:
-    """Return the side that cold nodes may have slowed; of two, the side whose nodes had committed little."""
-    return next(iter(cold_sides(old, new, saved)), None)
-
-
 def _has_recorded_warm_nodes(side: Sequence[Manifest]) -> bool:
     return sum(run.warmth is Warmth.WARM for run in side) > len(side) / 2
 

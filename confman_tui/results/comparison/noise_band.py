@@ -217,8 +217,7 @@ def _band_of(metric: ComparedMetric, old: _Runs, new: _Runs, *, are_repeats: boo
     has_ranges = are_repeats and have_ranges(metric, old_values, new_values)
     if not (has_ranges or metric.name in SPEED_METRIC_NAMES):
         return None
-    low, high = sorted(centre_of(metric, values) or 0.0 for values in (old_values, new_values))
-    if high < metric.floor or (metric.unit is ComparisonUnit.SECONDS and high - low < _MIN_DIFFERENCE_S):
+    if is_negligible(metric, *(centre_of(metric, values) or 0.0 for values in (old_values, new_values))):
         return None
     drift = TAIL_DRIFT_FACTOR if metric.unit is ComparisonUnit.RATIO else drift_factor_of(metric.name)
     is_of_repeats = has_ranges and are_apart(old_values, new_values)
@@ -228,6 +227,12 @@ def _band_of(metric: ComparedMetric, old: _Runs, new: _Runs, *, are_repeats: boo
     slower, new_handicaps = _widened(base, metric, new, old)
     faster, old_handicaps = _widened(base, metric, old, new)
     return NoiseBand(base, slower, faster, new_handicaps, old_handicaps, is_of_repeats, is_of_warm_writes)
+
+
+def is_negligible(metric: ComparedMetric, *values: float) -> bool:
+    """Return whether the values are too small, or too close, for any factor between them to matter."""
+    is_close = metric.unit is ComparisonUnit.SECONDS and max(values) - min(values) < _MIN_DIFFERENCE_S
+    return is_close or max(values) < metric.floor
 
 
 def _are_writes_without_handicap(metric: ComparedMetric, old: _Runs, new: _Runs) -> bool:

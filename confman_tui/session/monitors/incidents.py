@@ -47,6 +47,7 @@ from confman_tui.measurement.sample import SecondSample
 from confman_tui.results.snapshots import SnapshotLog
 from confman_tui.results.timeline.roles import MAX_RECORDS
 from confman_tui.results.timeline.run_timeline import elected_at
+from confman_tui.results.trail_sizes import TrailSizes
 from confman_tui.session.events import (
     CpuUseSampled,
     ElectionAdvanced,
@@ -88,6 +89,7 @@ class IncidentTracker(ChangeListener):
         whether it runs them, so that nobody else can restart them."""
         self.snapshots: SnapshotLog | None = None
         """Collects the Raft snapshots of the current run; None outside a run."""
+        self.trail_sizes = TrailSizes()
         self.errors_by_node: defaultdict[str, ErrorTally] | None = None
         """Collects the errors that the nodes log in the current run; None outside a run."""
         self._owns_nodes = owns_nodes
@@ -147,6 +149,7 @@ class IncidentTracker(ChangeListener):
             case RaftEventsLogged(events, messages):
                 self._records.sources.add_new_messages(messages)
                 self._records.sources.add_logged(events)
+                self.trail_sizes.add_logged(events)
                 if self.snapshots is not None:
                     self.snapshots.add_logged(events, self._monitor.view.leader)
                 return  # the front ends get them as part of an election

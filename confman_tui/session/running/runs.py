@@ -13,6 +13,7 @@ If ``session.is_sample``, the run is one of many that ``confman-tui ab`` or ``hu
 import asyncio
 from collections.abc import Iterator
 from contextlib import contextmanager
+from functools import partial
 from typing import Literal
 
 from confman_tui.cluster.polling_mode import FAST_PROBE_INTERVAL_S
@@ -39,14 +40,13 @@ from confman_tui.session.running.progress_check.monitor import ProgressMonitor, 
 from confman_tui.session.running.seeded_keys import return_to_seeded_keys
 from confman_tui.session.running.seeding import reseed_if_payload_changed, reset_to_seeded, seed_if_needed
 from confman_tui.session.running.warming import warm_new_nodes, warmth_for_run
-from confman_tui.session.saving.run_identity import name_of_run
 from confman_tui.session.saving.scenario_run import ScenarioRun
 from confman_tui.session.session import Session
 from confman_tui.settings.faults.schedule import Schedule, ends_the_run
 from confman_tui.settings.request_count import conflict_with_faults
 from confman_tui.settings.scenarios import Scenario, Target, shown_run_name
-from confman_tui.storage.previous_run import PreviousRun
-from confman_tui.storage.previous_suite import PreviousSuite
+from confman_tui.storage.files.output_folder import reporting_errors
+from confman_tui.storage.previous_run import PreviousRuns
 from confman_tui.workloads.data.space import QuotaSpace, stored_bytes
 
 UNANNOUNCED_WAIT_S = 0.5
@@ -64,15 +64,13 @@ async def run_scenario(
     step: SeriesStep | None = None,
     *,
     fresh: bool = False,
-    baseline: PreviousSuite | None = None,
+    previous: PreviousRuns | None = None,
 ) -> ScenarioResult | None:
     """Run a scenario ``--repeat`` times on the same data; None if stopped before any run finished. With ``fresh``, it
-    starts from the seeded data. It is compared with its run in the ``baseline`` or else with its previous result. A
-    series step is not compared with, and does not replace, that result. Raises ClusterError or UsageError."""
-    plan = plan_for(session, scenario, step)
-    previous: PreviousSuite | PreviousRun | None = baseline
+    starts from the seeded data. It is compared with its baseline among the ``previous`` runs, which a suite lists only
+    once. A series step is not compared. Raises ClusterError or UsageError."""
     if previous is None and step is None and not session.is_sample:
-        previous = await asyncio.to_thread(PreviousRun, effective_settings(session), name_of_run(plan))
+        previous = await asyncio.to_thread(PreviousRuns, session.settings.output_dir)
     repeats_so_far: ScenarioResult | None = None
     for number in range(1, _repeat_count(session, step) + 1):
         run = await _prepare_run(session, scenario, step, number, fresh=fresh)
@@ -83,10 +81,10 @@ async def run_scenario(
                 await _send_load(session, run)
                 latest = await _finish_run(session, run, progress)
         earlier = [] if repeats_so_far is None else runs_in(session.tree.with_amendments(repeats_so_far))
-        if previous is None:
+        if previous is None or run.folder is None:
             repeats_so_far = run.save(latest, earlier)
         else:
-            repeats_so_far = run.save(latest, earlier, previous.with_comparison)
+            repeats_so_far = run.save(latest, earlier, partial(previous.with_comparison, run.folder.manifest))
         session.tree.add_part(repeats_so_far)
         session.emit(ScenarioEnded(repeats_so_far, trial=repeats_so_far.is_trial))
         if repeats_so_far.aborted:
@@ -299,6 +297,8 @@ def as_current_run(session: Session, run: ScenarioRun) -> Iterator[None]:
     session.set_run(run)
     cluster.incidents.snapshots = run.snapshots
     cluster.incidents.errors_by_node = run.nodes.errors_by_node
+    trail_sizes = cluster.incidents.trail_sizes
+    trail_sizes.begin_run()
     cluster.incidents.load_changed()
     try:
         for part in run.parts:
@@ -309,6 +309,9 @@ def as_current_run(session: Session, run: ScenarioRun) -> Iterator[None]:
         if run.outcome is not None:
             cluster.warmth.note_load(run.outcome.ended - run.outcome.first_request_at(run.plan.warmup_s))
         session.set_run(None)
+        if run.folder is not None:
+            with reporting_errors(run.report_write_error):
+                run.folder.amend(trail_before=trail_sizes.at_start_of_run, trail_after=trail_sizes.latest)
         cluster.incidents.snapshots = None
         cluster.incidents.errors_by_node = None
         if cluster.monitor.recording_writes:

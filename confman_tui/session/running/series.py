@@ -38,7 +38,7 @@ from confman_tui.session.session import Session
 from confman_tui.settings import Settings
 from confman_tui.settings.scenarios import Scenario
 from confman_tui.settings.volume import SeedVolume
-from confman_tui.storage.previous_suite import PreviousSuite
+from confman_tui.storage.previous_run import PreviousRuns
 
 
 def step_file_stem(kind: SeriesKind, scenario: str, value: int) -> str:
@@ -152,18 +152,13 @@ def _plans_of_all_runs(session: Session, names: Sequence[str]) -> list[RunPlan]:
 
 
 async def _run_suite(session: Session, scenarios: Sequence[Scenario], fresh: Collection[str]) -> list[ScenarioResult]:
-    baseline = None
-    # The TUI compares a suite with the previous suite. A headless run compares each scenario with its own previous
-    # result, which is what ``comparison`` means in the JSON.
-    if session.interactive:
-        names = [scenario.name for scenario in scenarios]
-        baseline = await asyncio.to_thread(PreviousSuite, session.settings.output_dir, names)
+    previous = await asyncio.to_thread(PreviousRuns, session.settings.output_dir)
     with session.saver.saving_as_suite():
-        return await _run_each(session, scenarios, fresh, baseline)
+        return await _run_each(session, scenarios, fresh, previous)
 
 
 async def _run_each(
-    session: Session, scenarios: Sequence[Scenario], fresh: Collection[str], baseline: PreviousSuite | None = None
+    session: Session, scenarios: Sequence[Scenario], fresh: Collection[str], previous: PreviousRuns | None = None
 ) -> list[ScenarioResult]:
     """Run each scenario and return the results. If the settings have steps, run each as a series instead, which
     reports its own results."""
@@ -175,7 +170,7 @@ async def _run_each(
         if step_values:
             await _run_steps(session, scenario)
             continue
-        result = await run_scenario(session, scenario, fresh=scenario.name in fresh, baseline=baseline)
+        result = await run_scenario(session, scenario, fresh=scenario.name in fresh, previous=previous)
         if result is not None:
             results.append(result)
     return results

@@ -49,6 +49,11 @@ def publishing(output_dir: Path, paths: Iterable[Path], notify: Callable[[str], 
         _record_digests(output_dir, paths)
 
 
+def is_as_published(path: Path) -> bool:
+    """Return whether no other program has written this file of the output folder. Raises OSError."""
+    return not _is_foreign(path, _read_digests(path.parent).get(path.name))
+
+
 def _is_foreign(path: Path, published_digest: str | None) -> bool:
     """Return whether a regular file with content is at this path, and is not our own unchanged copy."""
     if path.is_symlink() or not path.is_file() or not path.stat().st_size:

@@ -79,10 +79,9 @@ class QuitActions(BaseApp):
 
     def _comparison_page(self, result: CommandResult) -> ResultPage | None:
         """Compare the suite with which the session ended, if it did, with the one before."""
-        from confman_tui.commands.compared_suites import overview_of_last_suite  # not needed at the start
+        from confman_tui.commands.compare import overview_of_suite  # not needed at the start
 
-        last_ids = {run.run_id for run in result.runs[-1:]}
-        return overview_of_last_suite(RunStore(self.options.output_dir), last_ids)
+        return overview_of_suite(RunStore(self.options.output_dir), result.runs[-1].run_id) if result.runs else None
 
     def exit_message(self, summarized: CommandResult, *, has_verdict: bool = False) -> str:
         """Return a line to print after the summary: where a watch's files are, what it saw unless its verdict has said

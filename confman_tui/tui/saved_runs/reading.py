@@ -7,46 +7,35 @@ A saved run is one run of one *scenario*, such as ``write-10u``. Its manifest ca
 - A *label* is a name that the user gives to runs, such as ``before``. Runs of one scenario with the same label count as
   repeats too.
 
-Each side of a comparison is a run together with its repeats.
+Each side of a comparison is a run together with its repeats. A label counts only for runs that the user has marked.
 """
 
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from pathlib import Path
 from threading import Event as Stop
 
-from confman_tui.commands.compared_suites import (
-    ComparedSuites,
-    NoComparableRunError,
-    compare_suites,
-    compare_with_previous_suite,
-    obstacle_text,
-    suite_and_candidates,
-)
 from confman_tui.commands.report_files import HTML, render_comparison, report_text, save_report_text
 from confman_tui.commands.saved_runners import OpenedHistoryRun, open_history_run
-from confman_tui.core.errors import ResultsError, UsageError
+from confman_tui.core.errors import ResultsError
 from confman_tui.core.paths import EVENT_LOG_NAME
 from confman_tui.results.comparison.compare import compare_runs
-from confman_tui.results.comparison.failed_baselines import noting_failed, why_failed, with_failed_repeats
 from confman_tui.results.comparison.model import NotComparableError, RunComparison
 from confman_tui.results.latencies import Latencies
-from confman_tui.results.manifest import Manifest
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.run_kind import RunKind
 from confman_tui.results.suites import suites_among
 from confman_tui.results.timeline.incidents import first_request_at
 from confman_tui.session.event_log.event_codec import EventCodec
 from confman_tui.session.events import SampleRecorded, ScenarioEnded
+from confman_tui.storage.runs.baseline import ComparedSides, compare_with_baseline, with_its_group
 from confman_tui.storage.runs.event_overview import OverviewedLog
 from confman_tui.storage.runs.loader import OpenedRun
+from confman_tui.storage.runs.paired_runs import compare_all
 from confman_tui.storage.runs.run_store import RunStore, StoredRun, is_in_progress
 from confman_tui.tui.saved_runs.listing import RunRow
 from confman_tui.tui.time_series.samples import SampleStore
 from confman_tui.tui.time_series.store import History
-
-MAX_RUNS_TRIED = 100
-"""How many earlier runs of a scenario are read to find a comparable one."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -95,11 +84,7 @@ def load_run(stored: StoredRun) -> OpenedHistoryRun:
 def load_comparison(store: RunStore, old: StoredRun, new: StoredRun) -> ComparedRuns:
     """Compare two runs and their repeats (same label or ``--repeat``), even if their settings differ. Raises
     `UsageError` for a drill against a scenario, the same run twice or no results; `ResultsError` for damaged files."""
-    return _compared_runs(store, _with_repeats(store, old, new), old, new)
-
-
-def _compared_runs(store: RunStore, before: Sequence[StoredRun], old: StoredRun, new: StoredRun) -> ComparedRuns:
-    """Compare ``new`` and its repeats with the runs ``before``, for which ``old`` stands."""
+    before = _with_repeats(store, old, new)
     after = _with_repeats(store, new, old)
     saved = store.runs()
     try:
@@ -110,96 +95,32 @@ def _compared_runs(store: RunStore, before: Sequence[StoredRun], old: StoredRun,
     return ComparedRuns(comparison, earlier, later, (old, new))
 
 
-def load_suite_comparison(store: RunStore, old: Sequence[StoredRun], new: Sequence[StoredRun]) -> ComparedSuites:
+def load_suite_comparison(store: RunStore, old: Sequence[StoredRun], new: Sequence[StoredRun]) -> ComparedSides:
     """Compare two suites, each with the other runs of its label. Raises `UsageError` if no scenario is comparable."""
     before = [repeat for run in old for repeat in _with_repeats(store, run, new[0])]
     after = [repeat for run in new for repeat in _with_repeats(store, run, old[0])]
-    return compare_suites(before, after)
+    comparisons, problems = compare_all(before, after)
+    return ComparedSides(tuple(comparisons), tuple(problems), tuple(before), tuple(after))
+
+
+def compare_with_previous(store: RunStore, run_id: str, *, with_its_suite: bool) -> ComparedSides:
+    """Compare a run, or the whole suite that it is in, with its baseline. Raises `UsageError`."""
+    saved = store.stored(store.runs())
+    return compare_with_baseline(with_its_group(store.find(run_id), saved, whole_suite=with_its_suite), saved)
 
 
 def load_comparison_with_previous(
     store: RunStore, run_id: str, *, with_its_suite: bool
-) -> ComparedRuns | ComparedSuites:
-    """Compare a run, or the suite that it is in, with the previous one. Raises `UsageError`."""
-    run = store.find(run_id)
-    if with_its_suite and run.manifest.suite:
-        return compare_with_previous_suite(store, run.manifest.suite)
-    old = previous_comparable_run(store, run)
-    before = _baseline_of(store, old, run)
-    compared = _compared_runs(store, before, old, run)
-    return replace(compared, comparison=_noting_failed_runs(store, compared.comparison, old, run))
-
-
-def _baseline_of(store: RunStore, old: StoredRun, new: StoredRun) -> tuple[StoredRun, ...]:
-    """Return ``old`` and the other runs of its label or group, without those that failed unless ``old`` is one."""
-    side = _with_repeats(store, old, new)
-    failed = {run.id for run in with_failed_repeats([run.manifest for run in side])}
-    return side if old.id in failed else tuple(run for run in side if run.id not in failed)
-
-
-def _noting_failed_runs(store: RunStore, comparison: RunComparison, old: StoredRun, new: StoredRun) -> RunComparison:
-    """Name the failed runs that were passed over: those after ``old`` on its cluster, and those of its label."""
-    of_label = {run.id for run in _with_repeats(store, old, new)}
-    compared = {*comparison.old.ids, *comparison.new.ids}
-    skipped = [
-        run
-        for run in _earlier_runs(store, new.manifest)
-        if run.id in of_label or (run.started > old.manifest.started and run.cluster.name == old.manifest.cluster.name)
-    ]
-    failed = [run for run in skipped if run.id not in compared and why_failed([run])]
-    return noting_failed(comparison, [run.id for run in failed], why_failed(failed))
-
-
-def _earlier_runs(store: RunStore, own: Manifest) -> list[Manifest]:
-    return [
-        other
-        for other in store.runs(own.of_scenario or own.scenario)
-        if other.kind == own.kind and other.started < own.started and not (own.group and other.group == own.group)
-    ]
-
-
-def previous_comparable_run(store: RunStore, run: StoredRun) -> StoredRun:
-    """Return the latest earlier run that ``compare`` accepts without ``--anyway``.
-
-    The candidates are the earlier runs of the same scenario and kind, newest first, with three exceptions:
-
-    - The run's own group is left out: run 3 of ``--repeat 3`` is not compared with run 2, which measured the same
-      thing.
-    - If the run is in a suite, the previous suite's runs come first. So ``write-10u`` of today's suite is compared with
-      ``write-10u`` of yesterday's suite, even if that scenario ran by itself in between.
-    - Runs that failed by their requests or a check come last, with their repeats.
-
-    Raises `NoComparableRunError` if there is no such run. Its text says what rules out the first run that was tried.
-    """
-    own = run.manifest
-    earlier = _earlier_runs(store, own)
-    if own.suite:
-        _, suites = suite_and_candidates(suites_among(store.runs()), own.suite)
-        # suites[0] is the previous suite. The sort is stable, so the other runs stay newest first.
-        earlier.sort(key=lambda other: not (suites and other.suite == suites[0].id))
-    failed = {other.id for other in with_failed_repeats(earlier)}
-    earlier.sort(key=lambda other: other.id in failed)
-    obstacles = []
-    for other in run.siblings(earlier[:MAX_RUNS_TRIED]):
-        try:
-            compare_runs(_baseline_of(store, other, run), _with_repeats(store, run, other))
-        except UsageError as error:
-            obstacles.append(_short_obstacle_text(error))
-        else:
-            return other
-    if not obstacles:
-        raise NoComparableRunError(
-            "Nothing to compare with: no earlier run of this kind is saved. Run it again after a change."
-        )
-    which = "No earlier run" if len(earlier) <= MAX_RUNS_TRIED else f"None of the last {MAX_RUNS_TRIED} runs"
-    raise NoComparableRunError(f"{which} is comparable. {obstacles[0]}.")
-
-
-def _short_obstacle_text(error: UsageError) -> str:
-    """Return why two runs can't be compared. A toast has room for the remedy of one difference, but not of several."""
-    if isinstance(error, NotComparableError) and len(error.reasons) > 1:
-        return f"The previous one differs in {'; '.join(error.reasons)}"
-    return obstacle_text(error)
+) -> ComparedRuns | ComparedSides:
+    """Like `compare_with_previous`, but load the data of the graphs too, if only one scenario is compared."""
+    compared = compare_with_previous(store, run_id, with_its_suite=with_its_suite)
+    comparison, *others = compared.comparisons
+    first = compared.new[0].manifest
+    if others or (with_its_suite and first.suite) or first.id not in comparison.new.ids:
+        return compared
+    old = [run for run in compared.old if run.id in comparison.old.ids]
+    earlier, later = (tuple(map(load_run, side)) for side in (old, compared.new))
+    return ComparedRuns(comparison, earlier, later, (old[-1], compared.new[-1]))
 
 
 def _with_repeats(store: RunStore, run: StoredRun, other: StoredRun) -> tuple[StoredRun, ...]:
@@ -226,7 +147,7 @@ def _with_repeats(store: RunStore, run: StoredRun, other: StoredRun) -> tuple[St
 def save_report(
     store: RunStore,
     runs: Sequence[StoredRun],
-    comparison: RunComparison | ComparedSuites | None = None,
+    comparison: RunComparison | ComparedSides | None = None,
     *,
     verbose: bool = False,
     on_earlier_kept: Callable[[Path], None] | None = None,
@@ -234,7 +155,7 @@ def save_report(
     """Write a report of the runs, or of their comparison, and return its path. May raise `ResultsError`."""
     if comparison is None:
         text = report_text(store, runs, HTML, verbose=verbose)
-    elif isinstance(comparison, ComparedSuites):
+    elif isinstance(comparison, ComparedSides):
         text = render_comparison(comparison.comparisons, comparison.problems)
     else:
         text = render_comparison([comparison])

@@ -2,14 +2,14 @@
 
 from collections.abc import Callable, Sequence
 
-from confman_tui.commands.compared_suites import ComparedSuites
 from confman_tui.core.errors import UsageError
+from confman_tui.results.comparison.answer import AnswerKind, answer_kind
 from confman_tui.results.comparison.failed_baselines import why_failed
 from confman_tui.results.comparison.model import ComparisonVerdict, RunComparison
 from confman_tui.results.comparison.row_change import row_change
 from confman_tui.results.comparison.text import MIXED_ANSWER, overall_verdict
 from confman_tui.storage.runs.run_store import RunStore
-from confman_tui.tui.saved_runs.reading import load_comparison_with_previous
+from confman_tui.tui.saved_runs.reading import compare_with_previous
 from confman_tui.tui.state.rows import ComparisonMark
 
 
@@ -26,14 +26,11 @@ def find_marks(store: RunStore, run_ids: Sequence[str], is_wanted: Callable[[], 
             if suite and suite in tried_suites:  # all its runs get the same comparison
                 continue
             tried_suites.add(suite)
-            compared = load_comparison_with_previous(store, run_id, with_its_suite=True)
+            compared = compare_with_previous(store, run_id, with_its_suite=True)
         except UsageError, OSError:
             continue
-        if isinstance(compared, ComparedSuites):
-            for comparison in compared.comparisons:
-                comparisons |= dict.fromkeys(comparison.new.ids, comparison)
-        else:
-            comparisons[run_id] = compared.comparison
+        for comparison in compared.comparisons:
+            comparisons |= dict.fromkeys(comparison.new.ids, comparison)
     return {run_id: mark for run_id, comparison in comparisons.items() if (mark := mark_of(comparison))}
 
 
@@ -41,10 +38,10 @@ def mark_of(comparison: RunComparison) -> ComparisonMark | None:
     """Return the verdict of the change that stands for the scenario, if it has one.
 
     So a scenario is not better while another of its metrics looks much worse. Nor is it if it has lost writes,
-    or if its only baseline has failed.
+    or if its only baseline has failed. Unchanged nodes are neither better nor worse.
     """
     change = row_change(comparison)
-    if change is None or not change.row.better_side:
+    if change is None or not change.row.better_side or answer_kind([comparison]) is not AnswerKind.CHANGE:
         return None
     is_better = change.verdict is ComparisonVerdict.BETTER
     if is_better and (comparison.new.lost or why_failed(comparison.old.manifests)):

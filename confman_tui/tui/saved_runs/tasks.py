@@ -13,7 +13,6 @@ from textual.notifications import SeverityLevel
 from textual.widget import Widget
 from textual.widgets import Static
 
-from confman_tui.commands.compared_suites import ComparedSuites, NoComparableRunError
 from confman_tui.commands.run_listing import page_of_suite
 from confman_tui.core.errors import UsageError
 from confman_tui.core.event_loop import in_daemon_thread
@@ -21,6 +20,7 @@ from confman_tui.presentation.building.comparisons import details_page
 from confman_tui.presentation.page import ResultPage
 from confman_tui.results.comparison.model import RunComparison
 from confman_tui.results.suites import Suite, suites_among
+from confman_tui.storage.runs.baseline import ComparedSides, NoBaselineError
 from confman_tui.storage.runs.run_store import RunStore, StoredRun
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.keys.border import CLOSE
@@ -31,7 +31,7 @@ from confman_tui.tui.saved_runs.suite_dialog import SuiteDialog
 from confman_tui.tui.screens.dialog import Box, Dialog, DialogHost
 from confman_tui.tui.text import clean
 
-_Comparison = RunComparison | ComparedSuites
+_Comparison = RunComparison | ComparedSides
 _MAX_WAIT_NOTICE_S = 60.0
 
 
@@ -67,7 +67,7 @@ class SavedRunTasks:
         async def guarded() -> None:
             try:
                 await task
-            except NoComparableRunError as error:
+            except NoBaselineError as error:
                 self.show_toast(str(error), "warning")
             except UsageError as error:
                 self.show_toast(str(error), "error")
@@ -104,23 +104,23 @@ class SavedRunTasks:
         self._compare(lambda: reading.load_suite_comparison(self.store, old, new))
 
     def compare_with_previous(self, run_id: str, *, with_its_suite: bool = False) -> None:
-        def load() -> reading.ComparedRuns | ComparedSuites:
+        def load() -> reading.ComparedRuns | ComparedSides:
             try:
                 return reading.load_comparison_with_previous(self.store, run_id, with_its_suite=with_its_suite)
-            except NoComparableRunError as error:
+            except NoBaselineError as error:
                 is_lone_run = not self.store.find(run_id).manifest.suite
                 if with_its_suite and is_lone_run and len(suites_among(self.store.runs())) > 1:
-                    raise NoComparableRunError(f"{error} {history_key} compares the saved suites.") from error
+                    raise NoBaselineError(f"{error} {history_key} compares the saved suites.") from error
                 raise
 
         history_key = cast(DialogHost, self.screen.app).shown_key("history")
         self._compare(load)
 
-    def _compare(self, load: Callable[[], reading.ComparedRuns | ComparedSuites]) -> None:
+    def _compare(self, load: Callable[[], reading.ComparedRuns | ComparedSides]) -> None:
         self.read_and_show(load, self._comparison_dialog, "compare", meanwhile="Comparing…")
 
-    def _comparison_dialog(self, compared: reading.ComparedRuns | ComparedSuites) -> Dialog[None]:
-        if isinstance(compared, ComparedSuites):
+    def _comparison_dialog(self, compared: reading.ComparedRuns | ComparedSides) -> Dialog[None]:
+        if isinstance(compared, ComparedSides):
             return self._dialog_of_suites(compared)
         report = partial(self.report, comparison=compared.comparison)
         details = partial(ComparisonDialog, compared, self.renderer, report)
@@ -128,7 +128,7 @@ class SavedRunTasks:
             [compared.comparison], (), self.renderer, details, lambda: report(compared.chosen)
         )
 
-    def _dialog_of_suites(self, compared: ComparedSuites) -> Dialog[None]:
+    def _dialog_of_suites(self, compared: ComparedSides) -> Dialog[None]:
         report = partial(self.report, compared.runs, compared)
 
         def details() -> SuiteDialog:

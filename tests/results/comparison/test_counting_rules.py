@@ -6,10 +6,10 @@ from confman_tui.commands.compare import regression_reasons
 from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_OK, EXIT_REGRESSION, exit_code_of
 from confman_tui.presentation.tables.comparison_notes import brief_notes
 from confman_tui.results.comparison.answer import overall_answer
-from confman_tui.results.comparison.compare import compare_results, compare_runs
+from confman_tui.results.comparison.compare import compare_runs
 from confman_tui.results.comparison.counting_rules import measured_differently
-from confman_tui.storage.previous_run import compared_with
 from tests.support.compared_runs import in_turn, keep, manifest, result_of_seed
+from tests.support.suite_runs import compare_results, compared_with
 
 MARKED = {"queue": ("rps",)}
 
@@ -61,7 +61,9 @@ def test_the_change_from_the_previous_run_leaves_a_marked_metric_out(rules, meas
     assert [change.measure for change in comparison.changes] == measures
 
 
-@pytest.mark.parametrize(("metric", "answer"), [("p50_us", "no verdict"), ("rps", "no clear change")])
+@pytest.mark.parametrize(
+    ("metric", "answer"), [("p50_us", "can't judge, the sides were measured differently"), ("rps", "no clear change")]
+)
 def test_a_marked_metric_of_single_runs_is_not_within_the_noise(metric, answer):
     old = manifest("old", counting_rules={"rule": (metric,)}), result_of_seed(0)
     compared = compare_results(old, (manifest("new"), result_of_seed(1)))

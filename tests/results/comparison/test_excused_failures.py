@@ -3,13 +3,13 @@
 import pytest
 
 from confman_tui.clients.failure_causes import Cause
-from confman_tui.results.comparison.compare import compare_results, compare_runs
+from confman_tui.results.comparison.compare import compare_runs
 from confman_tui.results.disruptions import NodeTime, Outage, RunFault
 from confman_tui.results.formatting import iso
 from confman_tui.settings.faults.kinds import FaultKind
 from tests.support.compared_runs import keep
 from tests.support.result_samples import NODES, START, election
-from tests.support.suite_runs import failing, repeats, run
+from tests.support.suite_runs import compare_results, failing, repeats, run
 
 THROUGHOUT = range(15)
 ELECTION = {"elections": (election(fault=None),)}

@@ -3,14 +3,18 @@
 import pytest
 from msgspec import structs
 
-from confman_tui.commands.paired_runs import compare_all
 from confman_tui.presentation.tables.comparison_notes import leading_notes
 from confman_tui.results.comparison.documents import comparisons_document
-from confman_tui.results.comparison.new_nodes import cold_sides, side_on_new_nodes
+from confman_tui.results.comparison.new_nodes import cold_sides
 from confman_tui.results.manifest import ClusterInfo
 from confman_tui.results.run_kind import RunKind
+from confman_tui.storage.runs.paired_runs import compare_all
 from tests.support.compared_runs import keep, manifest, result_of_seed
 from tests.support.result_samples import NODES, START
+
+
+def side_on_new_nodes(*sides):
+    return next(iter(cold_sides(*sides)), None)
 
 
 def run_on_nodes(started_s, nodes_started_s, system="Confman", nodes=NODES, **changes):

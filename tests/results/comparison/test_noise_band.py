@@ -19,19 +19,22 @@ from confman_tui.measurement.saturation import GeneratorBound
 from confman_tui.presentation.building.comparisons import overview_page
 from confman_tui.presentation.tables.comparison_notes import brief_notes
 from confman_tui.results.comparison.answer import change_text, changed_timings_text, overall_answer, row_answer
-from confman_tui.results.comparison.compare import compare_results, compare_runs
+from confman_tui.results.comparison.compare import compare_runs
+from confman_tui.results.comparison.conditions import Flaw
+from confman_tui.results.comparison.disturbances import ClusterIncident
 from confman_tui.results.comparison.documents import comparisons_document
+from confman_tui.results.comparison.model import WITHHELD_VERDICTS, NotComparableError, SidesFlaw
 from confman_tui.results.comparison.row_change import row_change
 from confman_tui.results.comparison.text import overall_verdict
+from confman_tui.results.comparison.unjudged import CLAUSES
 from confman_tui.results.disruptions import NodeTime, Outage, RunFault
 from confman_tui.results.manifest import ClusterInfo
 from confman_tui.results.statistics.repeats import repeated
 from confman_tui.results.warmth import Warmth
 from confman_tui.settings.faults.kinds import FaultKind
-from confman_tui.storage.previous_run import compared_with
-from tests.support.compared_runs import in_turn, keep, result_of_seed
+from tests.support.compared_runs import in_turn, keep, keep_drill, result_of_seed, rounds_of
 from tests.support.result_samples import NODES, START, election, node_metrics
-from tests.support.suite_runs import failing, repeats, run
+from tests.support.suite_runs import compare_results, compared_with, failing, repeats, run
 
 RECORDED = Path(__file__).parents[2] / "data/confman-suites.csv"
 """The figures of default suites on a real Confman, with the nodes and the load on two cores."""
@@ -180,7 +183,8 @@ def test_a_run_that_does_not_show_the_clusters_speed_is_left_out(changes, reason
     for pair in permutations((repeats(*[10] * count), repeats(*[100] * count, **changes))):
         compared = compare_results(*pair)
         assert not any(row.better_side for row in compared.metrics)
-        assert row_answer(compared).endswith(f"; left out: {reason}")
+        assert row_answer(compared).startswith("can't judge, ")
+        assert row_change(compared).left_out == reason
         assert row_change(compared).factor >= 10
 
 
@@ -255,13 +259,36 @@ def test_a_worse_answer_names_no_unchanged_row_but_one_that_looks_much_worse():
     assert overall_answer([broken, stopped]).endswith("overall: worse: write-1u looks 18× slower")
 
 
-def test_the_headline_names_no_gain_of_a_row_that_is_left_out():
+def test_the_headline_says_why_it_cannot_judge_with_the_largest_change_each_way():
     busy = limited_by(Bottleneck.OTHER_PROGRAMS)
+    reads = {"reads_ok": 1000, "writes_ok": 0}
     compared = [
         compare_results(run(10, name="write-1u", **busy), run(11, name="write-1u")),
-        compare_results(run(31, **busy), run(10)),
+        compare_results(run(10, **busy), run(36)),
+        compare_results(run(110, name="read-1u", totals=reads, **busy), run(10, name="read-1u", totals=reads)),
     ]
-    assert overall_answer(compared) == "no clear change"
+    badge = overview_page(compared).head.badge
+    assert (badge.glyph, badge.text) == (
+        "?",
+        "can't judge, this machine was busy: writes look up to 3.6× slower, reads 11× as fast",
+    )
+    quiet = compare_results(run(name="write-5u"), run(12, name="write-5u"))
+    assert overall_answer([quiet]) == "no clear change"
+    assert overall_answer([compared[0], quiet]) == (
+        "can't judge 1 of 2 rows, this machine was busy: write-1u looks 1.1× slower"
+    )
+
+
+def test_every_reason_to_leave_a_row_out_has_its_clause():
+    assert set(CLAUSES) == {*Flaw, *ClusterIncident, *SidesFlaw, *WITHHELD_VERDICTS}
+
+
+def test_single_rounds_have_no_band_and_so_are_not_within_it(tmp_path):
+    old = keep_drill(tmp_path, "old", rounds_of(1, count=1))
+    new = keep_drill(tmp_path, "new", rounds_of(1, count=1, slower=2))
+    assert overall_answer([compare_runs([old], [new])]) == (
+        "can't judge, the runs are too few: write downtime looks 2× as long"
+    )
 
 
 def test_downtime_alone_takes_no_verdict_away_and_is_called_downtime():
@@ -269,7 +296,7 @@ def test_downtime_alone_takes_no_verdict_away_and_is_called_downtime():
         run(), run(30, outages=(Outage(START, 0.3, 0.05),), node_times=(NodeTime(NODES[0], down_s=0.4),))
     )
     assert compared.is_worse
-    assert compared.notes[0] == "2027-run: write downtime of 0.30 s without an election"
+    assert compared.notes[0] == "2027-run-new: write downtime of 0.30 s without an election"
 
 
 def test_failures_and_lost_writes_come_first():
@@ -282,7 +309,10 @@ def test_failures_and_lost_writes_come_first():
 
 @pytest.mark.parametrize(
     ("follower_us", "text"),
-    [(51_000, "no clear change: read-10u has a much slower node"), (500, "better: reads are 5× as fast")],
+    [
+        (51_000, "can't judge, the nodes differ in speed: read-10u has a much slower node"),
+        (500, "better: reads are 5× as fast"),
+    ],
 )
 def test_a_fast_leader_does_not_hide_slow_followers(follower_us, text):
     def readers(leader_us, follower_us):
@@ -322,9 +352,10 @@ def test_a_busy_machine_is_one_note_without_run_ids():
 
 
 def test_repeats_whose_key_counts_agree_only_in_the_last_are_not_comparable():
-    saved = structs.replace(run()[0], group="first", suite_entries_before=None)
+    saved = structs.replace(run()[0], suite_entries_before=None)
     old, new = (repeated([run(keys=keys)[1], run(keys=1000)[1]]) for keys in (100, 900))
-    assert compared_with((saved, old), (saved, new)).comparison.comparable is False
+    with pytest.raises(NotComparableError, match="keys at start"):
+        compare_results((saved, old), (saved, new))
 
 
 def test_a_changed_role_is_said():

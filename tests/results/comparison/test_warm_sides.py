@@ -6,14 +6,13 @@ from msgspec import structs
 from confman_tui.presentation.building.comparison_bars import overview_bars
 from confman_tui.presentation.building.comparisons import intro_lines
 from confman_tui.presentation.tables.result_notes import comparison_line
-from confman_tui.results.comparison.compare import compare_results, compare_runs
+from confman_tui.results.comparison.compare import compare_runs
 from confman_tui.results.comparison.new_nodes import cold_sides
 from confman_tui.results.manifest import ClusterInfo
 from confman_tui.results.warmth import Warmth
-from confman_tui.storage.previous_run import compared_with
 from tests.support.compared_runs import keep_drill, manifest, rounds_of
 from tests.support.result_samples import NODES, START
-from tests.support.suite_runs import repeats, run
+from tests.support.suite_runs import compare_results, compared_with, repeats, run
 
 WARM = {"warmth": Warmth.WARM, "commits_before": 1}
 COLD = {"warmth": Warmth.COLD, "commits_before": 1}

@@ -11,10 +11,10 @@ from confman_tui.measurement.histogram import LatencyCounts, encode
 from confman_tui.results.comparison.answer import overall_answer
 from confman_tui.results.comparison.compare import compare_runs
 from confman_tui.results.comparison.text import value_texts
-from confman_tui.storage.previous_run import compared_with
 from tests.support.compared_runs import in_turn, keep, manifest, result_of_seed
 from tests.support.experiments import drifting_pairs, experiment_of, text_of
 from tests.support.result_samples import as_repeats
+from tests.support.suite_runs import compared_with
 
 
 def run_of(seed, *, slower=1.0, tail=1.0, failures=0, **of_outcome):

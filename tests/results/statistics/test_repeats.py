@@ -21,7 +21,6 @@ from confman_tui.results.verdict import verdict_of
 from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.storage.files.scenario_json import scenario_document
 from confman_tui.storage.files.summary import save_result
-from confman_tui.storage.previous_run import PreviousRun
 from confman_tui.storage.runs.manifest_file import write_manifest
 from confman_tui.storage.runs.result_files import read_summary
 from tests.support import compared_runs, result_samples
@@ -116,7 +115,8 @@ def test_runs_without_success_have_a_spread_of_what_there_is():
 
 
 def saved(result, folder):
-    return save_result(with_folder(result, folder, "old"), result_samples.settings_for(folder), result_samples.CLUSTER)
+    result = with_folder(result, folder, "old", started=result_samples.START - 60)
+    return save_result(result, result_samples.settings_for(folder / "runs/old"), result_samples.CLUSTER)
 
 
 def with_folder(result, folder, id, **manifest):
@@ -126,8 +126,7 @@ def with_folder(result, folder, id, **manifest):
 
 
 def against_previous(result, folder, **manifest):
-    previous = PreviousRun(result_samples.settings_for(folder), "read-10u")
-    return previous.with_comparison(with_folder(result, folder, "new", **manifest))
+    return compared_runs.with_note(folder, with_folder(result, folder, "new", **manifest))
 
 
 def test_saved_results_are_read_back(tmp_path):
@@ -144,10 +143,10 @@ def test_saved_results_are_read_back(tmp_path):
 @pytest.mark.parametrize(
     ("before", "after", "words"),
     [
-        ([100, 104, 96], [103, 101, 105], "req/s 3.0 % more, within the noise (± "),
-        ([100, 101, 99], [120, 121, 119], "req/s 20.0 % more, not separated from drift"),
+        ([100, 104, 96], [103, 101, 105], "req/s 3.0 % more, within the noise (up to 150 %)"),
+        ([100, 101, 99], [120, 121, 119], "req/s 20.0 % more, within the noise (up to 50 %)"),
         ([100, 101, 99], [200, 201, 199], "; better: throughput is 2× as high"),
-        ([100, 104, 96], [97], "req/s 3.0 % less, within the noise (± "),
+        ([100, 104, 96], [97], "req/s 3.0 % less, within the noise (up to 60 %)"),
         ([100], [103], "one run each can't distinguish such a difference from noise; --repeat measures the noise"),
     ],
 )
@@ -211,7 +210,7 @@ def test_a_much_longer_run_is_not_compared(tmp_path):
 
 def test_no_run_a_broken_one_or_a_stopped_one_is_nothing_to_compare_with(tmp_path):
     assert against_previous(result_samples.run(101), tmp_path).comparison is None
-    (tmp_path / "small-read-10u_summary.json").write_text("{broken")
+    Path(saved(result_samples.run(100), tmp_path).files[-1]).write_text("{broken")
     assert against_previous(result_samples.run(101), tmp_path).comparison is None
     saved(result_samples.run(100, stopped_early=True), tmp_path)
     assert against_previous(result_samples.run(101), tmp_path).comparison is None

@@ -53,7 +53,6 @@ from confman_tui.measurement.generator_use import GAUGES, GeneratorUse, MeanAndM
 from confman_tui.measurement.outcome import RunOutcome
 from confman_tui.printing.watch_lines import json_lines_of, summary_json_line
 from confman_tui.results.client_findings import client_findings
-from confman_tui.results.comparison.compare import compare_results
 from confman_tui.results.comparison.model import ComparisonVerdict, MetricComparison, RunComparison
 from confman_tui.results.disruptions import Outage
 from confman_tui.results.formatting import to_json
@@ -78,6 +77,7 @@ from tests.support.compared_runs import result_of_seed
 from tests.support.experiments import drifting_pairs, experiment_of, keep_experiment
 from tests.support.operations import log_of, put
 from tests.support.result_samples import NODES, START, capacity_search, node_metrics, settings_for, sweep, user_series
+from tests.support.suite_runs import compare_results
 
 Samples = Iterator[tuple[str, Any]]
 """Pairs of a table's name in the manual, and a document or a CSV file's columns."""

@@ -6,7 +6,6 @@ from dataclasses import replace
 
 import pytest
 
-from confman_tui.commands.compared_suites import compare_with_previous_suite
 from confman_tui.features.ab.dashboard.form import ExperimentForm
 from confman_tui.results.manifest import ClusterInfo
 from confman_tui.results.model import Change, Comparison
@@ -15,6 +14,7 @@ from confman_tui.settings.locustfiles import locustfile_scenarios
 from confman_tui.settings.scenarios import GROUPS, by_name
 from confman_tui.storage.runs.run_store import RunStore
 from confman_tui.tui.saved_runs.overview_dialog import ComparisonOverviewDialog
+from confman_tui.tui.saved_runs.reading import compare_with_previous
 from confman_tui.tui.saved_runs.tasks import ReportPathDialog
 from confman_tui.tui.screens.dialog import Box
 from tests.support import screen_runs, screen_story
@@ -26,6 +26,12 @@ ALL = GROUPS["all"]
 START = screen_story.START
 OLD_KEYS = (100, 270, 1_900, 1_900, 1_900)
 NEW_KEYS = (100, 260, 1_180, 1_180, 1_180)
+
+
+def compare_new_suite(folder):
+    store = RunStore(folder)
+    run = next(run for run in store.runs() if run.suite == "new-suite")
+    return compare_with_previous(store, run.id, with_its_suite=True)
 
 
 def keep_suite(folder, name, started, keys, slower=1.0, **fields):
@@ -126,7 +132,7 @@ def test_after_a_changed_setting_a_suite_of_the_same_cluster_is_preferred(tmp_pa
     keep_suite(tmp_path, "demo-suite", START - 900, OLD_KEYS, cluster=ClusterInfo(demo=True))
     keep_suite(tmp_path, "etcd-suite", START - 500, OLD_KEYS, cluster=ClusterInfo(demo=True, system="etcd"))
     keep_suite(tmp_path, "new-suite", START, OLD_KEYS, cluster=ClusterInfo(demo=True, rtt_ms=50))
-    assert compare_with_previous_suite(RunStore(tmp_path), "new-suite").runs[0].manifest.suite == "demo-suite"
+    assert compare_new_suite(tmp_path).runs[0].manifest.suite == "demo-suite"
 
 
 async def test_the_key_says_why_it_has_nothing_to_compare(tmp_path):
@@ -204,7 +210,7 @@ async def test_the_history_has_a_row_for_each_suite_and_acts_on_all_its_runs(tmp
 @pytest.mark.parametrize("rows", [6, 9])
 async def test_many_rows_and_long_notes_leave_the_graph_on_a_small_screen(tmp_path, rows):
     keep_two_suites(tmp_path)
-    first, *_ = compare_with_previous_suite(RunStore(tmp_path), "new-suite").comparisons
+    first, *_ = compare_new_suite(tmp_path).comparisons
     comparisons = [replace(first, step=f"{number} KB") for number in range(1, rows + 1)]
     problems = [f"problem {number} " * 30 for number in range(5)]
     async with open_screen(tmp_path, (80, 24)) as board:

@@ -40,11 +40,13 @@ _RunsByKey = dict[_PairKey, list[StoredRun]]
 
 
 def compare_all(
-    old: Sequence[StoredRun], new: Sequence[StoredRun], *, anyway: bool = False
+    old: Sequence[StoredRun], new: Sequence[StoredRun], *, anyway: bool = False, related: RelatedRuns | None = None
 ) -> tuple[list[RunComparison], list[str]]:
     """Compare two sets of runs per scenario, with their repeats and steps; with ``anyway``, even if their load differs.
-    Returns the comparisons and a message for each set of runs left out. Raises UsageError if nothing is comparable."""
-    related_runs_of = cache(related_runs_in)
+    Returns the comparisons and a message for each set of runs left out. Raises UsageError if nothing is comparable.
+
+    ``related`` has all runs of the sides' folder, if the caller has listed them."""
+    related_runs_of: Callable[[Path], RelatedRuns] = cache(related_runs_in) if related is None else lambda _: related
     old_parts = _with_repeats_and_steps(related_runs_of, old)
     new_parts = _with_repeats_and_steps(related_runs_of, new)
     shared_names = _shared_names(old_parts) | _shared_names(new_parts)
@@ -145,11 +147,12 @@ def _with_repeats_and_steps(
     """Return each run with its repeats, and the steps of a series in its place; none of them twice."""
     # Two capacity searches try different rates, so only their results are compared, and not their trials.
     searches = {run.id for run in runs if run.manifest.objective}
+    given = {run.folder: run for run in runs}
     by_id: dict[str, StoredRun] = {}
     for run in runs:
         if run.id not in by_id and run.manifest.parent not in searches:
             parts = _expand_repeats_and_steps(related_runs_of(run.folder.parent), run.manifest)
-            by_id |= {part.id: part for part in run.siblings(parts)}
+            by_id |= {part.id: given.get(part.folder, part) for part in run.siblings(parts)}
     return list(by_id.values())
 
 

@@ -1,4 +1,4 @@
-"""A baseline that is chosen for the user is not one that failed by its requests or a check."""
+"""Every way to compare chooses the same baseline, and not one that failed by its requests or a check."""
 
 import json
 from dataclasses import replace
@@ -10,15 +10,13 @@ from confman_tui.core.errors import Reason
 from confman_tui.presentation.tables.comparison_notes import leading_notes
 from confman_tui.presentation.tables.result_notes import comparison_line
 from confman_tui.results.comparison.failed_baselines import why_failed
-from confman_tui.results.manifest import CommandInfo, ManifestMetrics
-from confman_tui.storage.files.summary import save_result
-from confman_tui.storage.previous_run import PreviousRun
-from confman_tui.storage.previous_suite import PreviousSuite
+from confman_tui.results.manifest import ClusterInfo, CommandInfo, ManifestMetrics
+from confman_tui.results.run_kind import RunKind
 from confman_tui.storage.runs.run_store import RunStore
 from confman_tui.tui.saved_runs.reading import load_comparison_with_previous
 from confman_tui.tui.saved_runs.row_marks import find_marks
-from tests.support.compared_runs import keep, manifest, result_of_seed
-from tests.support.result_samples import CLUSTER, START, settings_for
+from tests.support.compared_runs import keep, manifest, result_of_seed, with_note
+from tests.support.result_samples import START
 
 
 def ended(exit_code, *reasons, state="failed", **counts):
@@ -102,7 +100,7 @@ def test_every_comparison_of_suites_has_the_same_baseline(tmp_path, capsys, endi
 
     by_key = load_comparison_with_previous(RunStore(tmp_path), last.run_id, with_its_suite=True)
     assert by_key.comparisons[0].old.ids == (f"first-{baseline}",)
-    after_run = PreviousSuite(tmp_path, ["write-10u"]).with_comparison(last).comparison
+    after_run = with_note(tmp_path, last).comparison
     assert after_run.kept_at == pytest.approx(START + 120 * baseline + 15)
     assert after_run.skipped_failed == bool(note)
 
@@ -111,9 +109,8 @@ def test_every_comparison_of_suites_has_the_same_baseline(tmp_path, capsys, endi
 def test_a_lone_run_passes_over_repeats_of_which_one_failed(tmp_path, metrics, baseline, minute):
     keep_run(tmp_path, "good", 0)
     keep_run(tmp_path, "a", 1, metrics, group="a")
-    save_result(keep_run(tmp_path, "b", 2, group="a", repeat=2), settings_for(tmp_path), CLUSTER)
-    previous = PreviousRun(settings_for(tmp_path), "write-10u")
-    after_run = previous.with_comparison(keep_run(tmp_path, "new", 3))
+    keep_run(tmp_path, "b", 2, group="a", repeat=2)
+    after_run = with_note(tmp_path, keep_run(tmp_path, "new", 3))
     is_skipped = metrics is FAILED
     assert after_run.comparison.kept_at == pytest.approx(START + 60 * minute + 15)
     assert ("skipped a later run, which failed" in comparison_line(after_run)) == is_skipped
@@ -123,16 +120,53 @@ def test_a_lone_run_passes_over_repeats_of_which_one_failed(tmp_path, metrics, b
     assert leading_notes([compared]) == [f"skipped a, which failed: {TOO_MANY}"] * is_skipped
 
 
-def test_a_failed_run_does_not_come_back_through_its_label(tmp_path):
-    keep_run(tmp_path, "bad", 0, FAILED, label="before")
-    keep_run(tmp_path, "good", 1, label="before")
-    keep_run(tmp_path, "new", 2)
-    compared = load_comparison_with_previous(RunStore(tmp_path), "new", with_its_suite=False).comparison
-    assert (compared.old.ids, compared.notes[0]) == (("good",), f"skipped bad, which failed: {TOO_MANY}")
-
-
 @pytest.mark.parametrize(("metrics", "marked"), [(PASSED, ["new"]), (FAILED, [])])
 def test_no_row_is_marked_better_than_its_only_baseline_if_that_failed(tmp_path, metrics, marked):
     keep_run(tmp_path, "old", 0, metrics, slower=5)
     keep_run(tmp_path, "new", 1)
     assert list(find_marks(RunStore(tmp_path), ["new"], lambda: True)) == marked
+
+
+def compared_ids(folder, capsys):
+    assert main(["compare", "--output-dir", str(folder), "--json"]) == 0
+    return [(one["old"]["ids"], one["new"]["ids"]) for one in json.loads(capsys.readouterr().out)["comparisons"]]
+
+
+def test_a_bare_compare_is_about_the_newest_run_and_not_about_older_suites(tmp_path, capsys):
+    keep_suites(tmp_path, PASSED, PASSED)
+    newest = keep_run(tmp_path, "newest", 9, slower=10)
+    keep_run(tmp_path, "a-watch", 10, kind=RunKind.WATCH)
+    assert compared_ids(tmp_path, capsys) == [(["first-1"], ["newest"])]
+    assert main(["compare", "--output-dir", str(tmp_path), "--fail-on", "worse"]) == 8
+    assert with_note(tmp_path, newest).comparison.kept_at == pytest.approx(START + 135)
+
+
+def test_a_bare_compare_refuses_if_the_newest_has_no_baseline(tmp_path, capsys):
+    keep_suites(tmp_path, PASSED, PASSED)
+    keep_run(tmp_path, "newest", 9, users=50)
+    assert main(["compare", "--output-dir", str(tmp_path)]) == 2
+    assert (
+        "the newest is newest. No earlier run is comparable. The previous one differs in users"
+        in capsys.readouterr().err
+    )
+
+
+def test_a_lone_run_passes_over_another_load_another_cluster_and_a_stopped_run(tmp_path, capsys):
+    keep_run(tmp_path, "alike", 0)
+    keep_run(tmp_path, "stopped", 1, stopped_early=True)
+    keep_run(tmp_path, "elsewhere", 2, cluster=ClusterInfo(nodes=("http://10.0.0.1:6100",)))
+    for minute in range(3, 30):
+        keep_run(tmp_path, f"larger-{minute}", minute, payload_bytes=9)
+    newest = keep_run(tmp_path, "newest", 30)
+    assert compared_ids(tmp_path, capsys) == [(["alike"], ["newest"])]
+    by_key = load_comparison_with_previous(RunStore(tmp_path), "newest", with_its_suite=True).comparison
+    assert (by_key.old.ids, by_key.notes[0]) == (("alike",), "skipped larger-29 and 27 more, as not comparable")
+    assert with_note(tmp_path, newest).comparison.kept_at == pytest.approx(START + 15)
+
+
+def test_a_run_of_a_suite_has_the_suites_baseline_also_by_itself(tmp_path):
+    keep_suites(tmp_path, PASSED)
+    keep_run(tmp_path, "lone", 5)
+    keep_run(tmp_path, "new", 6, suite="new-suite", suite_entries_before=100)
+    compared = load_comparison_with_previous(RunStore(tmp_path), "new", with_its_suite=False)
+    assert (compared.comparison.old.ids, [run.id for run in compared.chosen]) == (("first-0",), ["first-0", "new"])
