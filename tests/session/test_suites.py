@@ -15,6 +15,7 @@ from confman_tui.commands.compare import overview_of_suite
 from confman_tui.core.errors import EXIT_DATA_LOSS
 from confman_tui.core.machine.processes import identity_of
 from confman_tui.core.text.numbers import milliseconds
+from confman_tui.elections.events import ElectionEventKind, LoggedEvent
 from confman_tui.observer.reader_messages import NodeBuild
 from confman_tui.presentation.building.session_page import session_page
 from confman_tui.presentation.printed_summary import session_text
@@ -23,7 +24,7 @@ from confman_tui.results.comparison.comparability import differing_key_counts, s
 from confman_tui.results.comparison.model import ComparisonVerdict
 from confman_tui.results.manifest import ManifestMetrics
 from confman_tui.results.suites import suites_among
-from confman_tui.session.events import ScenarioEnded, ScenarioStarted
+from confman_tui.session.events import RaftEventsLogged, ScenarioEnded, ScenarioStarted
 from confman_tui.session.running.activities import Activity, ActivityRunner
 from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.settings.scenarios import GROUPS
@@ -393,3 +394,19 @@ async def test_a_comparison_names_the_builds_of_nodes_that_were_restarted_betwee
             await request_scenarios(*opened, ("read-1u", "read-10u"))
     for flags in ("", " --markdown", " --json"):
         assert re.search(r"build 3f9a21 (→|\\u2192) c07d4e", command(capsys, f"compare{flags}")[1])
+
+
+async def test_a_suite_records_the_audit_trail_that_it_began_with_and_its_comparison_names_it(store, capsys):
+    async with SimulatedCluster() as cluster, open_session("--duration 2", cluster, interactive=True) as opened:
+        session = opened[0]
+        for events in (1_200, 6_900):
+            snapshot = LoggedEvent(
+                session.clock(), cluster.leader, ElectionEventKind.SNAPSHOT, None, "", size_bytes=9, audit_events=events
+            )
+            session.cluster.incidents.record_and_emit(RaftEventsLogged((snapshot,)))
+            await request_scenarios(*opened, ("write-10u", "read-1u"))
+            cluster.write_delay_s = SLOWER_BY_S
+    assert [run.trail_before.events for run in store.runs()] == [6_900, 6_900, 1_200, 1_200]
+    writes, _ = compare_latest_suite(store).comparisons
+    assert writes.metric("p50_us").verdict is ComparisonVerdict.WORSE
+    assert "audit trail at the start: 1,200 → 6,900 events" in command(capsys, "compare")[1]

@@ -49,7 +49,8 @@ async def test_a_step_changes_at_least_one_user_and_a_step_back_undoes_it():
 async def test_a_run_whose_users_were_changed_and_changed_back_says_so_and_is_not_comparable():
     async with Whole() as cluster, open_session("--duration 3 --fresh", cluster) as opened:
         results = [(await run_with_changes(*opened, *factors))[0] for factors in ((), (2, 0.5), (2, 0.5), ())]
-    assert [result.comparison for result in results] == [None] * 4
+    assert [result.comparison for result in results[:3]] == [None] * 3
+    assert results[3].comparison.kept_at == pytest.approx(results[0].outcome.ended, abs=0.01)
     assert verdict_of(results[1]).state is State.PASSED
     store = RunStore(Path("results"))
     plain, changed, changed_too, plain_too = ([store.find(result.run_id)] for result in results)

@@ -31,7 +31,7 @@ from confman_tui.results.comparison import text as words
 from confman_tui.results.comparison.answer import (
     NO_CLEAR_CHANGE,
     NO_VERDICT,
-    AnswerKind,
+    KindOfAnswer,
     answer_kind,
     change_text,
     exact_factor_text,
@@ -71,7 +71,7 @@ def overview_bars(comparisons: Sequence[RunComparison], problems: Sequence[str] 
     changes = [row.change for row in rows if row.change is not None]
     is_all_left_out = sum(bool(change.left_out) for change in changes) == len(rows)
     leading_row = _leading_row(rows)
-    if answer_kind(comparisons) is AnswerKind.CHANGE_WITHOUT_CAUSE:
+    if answer_kind(comparisons) is KindOfAnswer.CHANGE_WITHOUT_CAUSE:
         rows = [_without_verdict(row) for row in rows]
     for name, before, after in unjudged_rows(comparisons):
         rows.append(_Row(name, ChangeBar(before=before, after=after), {}))

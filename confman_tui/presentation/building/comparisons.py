@@ -23,7 +23,7 @@ from confman_tui.presentation.page import NO_TABLE, Badge, Headline, Remark, Res
 from confman_tui.presentation.tables import comparison_notes
 from confman_tui.presentation.tables.comparison_overview import TONES, overview_table, unjudged_rows
 from confman_tui.results.comparison import text as words
-from confman_tui.results.comparison.answer import AnswerKind, answer_kind, band_edge_text, overall_answer
+from confman_tui.results.comparison.answer import KindOfAnswer, answer_kind, band_edge_text, overall_answer
 from confman_tui.results.comparison.code_change import SAME_BUILD, code_text, is_same_build
 from confman_tui.results.comparison.comparability import DifferenceKind, differ_in_key_count, differing_properties
 from confman_tui.results.comparison.metrics import CLIENT_STALL
@@ -83,7 +83,7 @@ def intro_lines(comparisons: Sequence[RunComparison], experiment_key: str = "") 
     """Return what follows the answer: what differed, the leading notes and, without a verdict, how large a change the
     runs could show. ``experiment_key`` is the key that starts ``ab``, where there is one."""
     code = code_text(comparisons)
-    is_in_answer = code == SAME_BUILD and answer_kind(comparisons) is AnswerKind.CHANGE_WITHOUT_CAUSE
+    is_in_answer = code == SAME_BUILD and answer_kind(comparisons) is KindOfAnswer.CHANGE_WITHOUT_CAUSE
     lines = ["" if is_in_answer else code, comparison_notes.differences_text(comparisons)]
     sensitivity = "" if _has_verdict(comparisons) else sensitivity_text(comparisons)
     lines += comparison_notes.leading_notes(comparisons)
@@ -144,9 +144,11 @@ def _answer_headline(comparisons: Sequence[RunComparison], problems: Sequence[st
     kind = answer_kind(comparisons)
     if any(comparison.new.lost for comparison in comparisons):
         return Headline(Badge(GLYPH_BY_TONE["bad"], answer, "bad"))
-    if kind is AnswerKind.UNJUDGED:
+    if kind is KindOfAnswer.UNJUDGED:
         return Headline(Badge("?", answer, "warn"))
-    tone = "warn" if kind is AnswerKind.CHANGE_WITHOUT_CAUSE else TONES.get(words.overall_verdict(comparisons), "warn")
+    tone = (
+        "warn" if kind is KindOfAnswer.CHANGE_WITHOUT_CAUSE else TONES.get(words.overall_verdict(comparisons), "warn")
+    )
     if tone != "bad" and (problems or much_worse_changes(comparisons) or any(map(_is_in_doubt, comparisons))):
         tone = "warn"
     return Headline(Badge(GLYPH_BY_TONE[tone], answer, tone))

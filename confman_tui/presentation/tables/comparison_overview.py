@@ -6,7 +6,7 @@ from itertools import chain
 from confman_tui.core.text.numbers import UNKNOWN_TEXT
 from confman_tui.presentation.tables.table import Table, Tone
 from confman_tui.results.comparison import text as words
-from confman_tui.results.comparison.answer import AnswerKind, answer_kind, row_answer
+from confman_tui.results.comparison.answer import KindOfAnswer, answer_kind, row_answer
 from confman_tui.results.comparison.metrics import CAPACITY, CLIENT_STALL, FAILURE_RATE, THROUGHPUT
 from confman_tui.results.comparison.model import (
     ComparisonUnit,
@@ -145,7 +145,7 @@ def _latency_cell(compared: MetricComparison | None, old_us: float | None, new_u
 
 def _tone_of(comparison: RunComparison) -> Tone:
     tone = TONES.get(words.overall_verdict([comparison]), "plain")
-    if answer_kind([comparison]) is AnswerKind.CHANGE_WITHOUT_CAUSE:
+    if answer_kind([comparison]) is KindOfAnswer.CHANGE_WITHOUT_CAUSE:
         tone = "warn"
     if comparison.new.lost or tone == "bad":
         return "bad"

@@ -60,11 +60,11 @@ def row_answer(comparison: RunComparison) -> str:
     """Return the answer for one scenario alone and, if its change can get no verdict, the reason."""
     answer = _answer([comparison])
     change = row_change(comparison)
-    has_reason = answer_kind([comparison]) is AnswerKind.UNJUDGED
+    has_reason = answer_kind([comparison]) is KindOfAnswer.UNJUDGED
     return f"{answer}; left out: {change.left_out}" if change and change.left_out and not has_reason else answer
 
 
-class AnswerKind(Enum):
+class KindOfAnswer(Enum):
     CHANGE = auto()
     """A row is better or worse."""
     CHANGE_WITHOUT_CAUSE = auto()
@@ -75,26 +75,26 @@ class AnswerKind(Enum):
     """All rows are inside their bands."""
 
 
-def answer_kind(comparisons: Sequence[RunComparison]) -> AnswerKind:
+def answer_kind(comparisons: Sequence[RunComparison]) -> KindOfAnswer:
     if words.overall_verdict(comparisons) not in (*_WORSE_AND_BETTER, words.MIXED_ANSWER):
-        return AnswerKind.UNJUDGED if _left_out_changes(comparisons) else AnswerKind.NO_CHANGE
+        return KindOfAnswer.UNJUDGED if _left_out_changes(comparisons) else KindOfAnswer.NO_CHANGE
     is_unchanged = all(ran_unchanged_nodes(one.old.manifests, one.new.manifests) for one in comparisons)
-    return AnswerKind.CHANGE_WITHOUT_CAUSE if is_unchanged else AnswerKind.CHANGE
+    return KindOfAnswer.CHANGE_WITHOUT_CAUSE if is_unchanged else KindOfAnswer.CHANGE
 
 
 def _answer(comparisons: Sequence[RunComparison]) -> str:
     harms = _joined("; ", _lost_writes_text(comparisons), words.more_failures_text(comparisons))
     match answer_kind(comparisons):
-        case AnswerKind.CHANGE:
+        case KindOfAnswer.CHANGE:
             return _joined("; overall: ", harms, _verdict_text(comparisons))
-        case AnswerKind.CHANGE_WITHOUT_CAUSE:
+        case KindOfAnswer.CHANGE_WITHOUT_CAUSE:
             changes = _joined(", and ", _changes_text(comparisons, contrast="and"), _much_worse_text(comparisons))
             return f"{_joined('; ', harms, changes)}, but the build is the same"
-        case AnswerKind.UNJUDGED:
+        case KindOfAnswer.UNJUDGED:
             return _joined("; ", harms, _unjudged_text(comparisons))
-        case AnswerKind.NO_CHANGE if harms:
+        case KindOfAnswer.NO_CHANGE if harms:
             return f"{harms}; overall: {_joined(': ', NO_VERDICT, _much_worse_text(comparisons))}"
-        case AnswerKind.NO_CHANGE:
+        case KindOfAnswer.NO_CHANGE:
             return _no_clear_change_text(comparisons)
 
 

@@ -3,7 +3,7 @@
 from collections.abc import Callable, Sequence
 
 from confman_tui.core.errors import UsageError
-from confman_tui.results.comparison.answer import AnswerKind, answer_kind
+from confman_tui.results.comparison.answer import KindOfAnswer, answer_kind
 from confman_tui.results.comparison.failed_baselines import why_failed
 from confman_tui.results.comparison.model import ComparisonVerdict, RunComparison
 from confman_tui.results.comparison.row_change import row_change
@@ -41,7 +41,7 @@ def mark_of(comparison: RunComparison) -> ComparisonMark | None:
     or if its only baseline has failed. Unchanged nodes are neither better nor worse.
     """
     change = row_change(comparison)
-    if change is None or not change.row.better_side or answer_kind([comparison]) is not AnswerKind.CHANGE:
+    if change is None or not change.row.better_side or answer_kind([comparison]) is not KindOfAnswer.CHANGE:
         return None
     is_better = change.verdict is ComparisonVerdict.BETTER
     if is_better and (comparison.new.lost or why_failed(comparison.old.manifests)):
