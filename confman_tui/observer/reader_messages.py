@@ -47,6 +47,25 @@ class SourcesRead(msgspec.Struct, frozen=True, tag=True):
     troubles: tuple[CommandTrouble, ...] = ()
 
 
+SettingValue = bool | int | float
+
+
+class FileVersion(msgspec.Struct, frozen=True):
+    path: bytes
+    changed_at: float | None
+    """By the wall clock; None if the file does not exist."""
+
+
+class ProcessSettings(msgspec.Struct, frozen=True):
+    """What is recorded of the settings that a .NET process was started with."""
+
+    values: tuple[tuple[str, SettingValue], ...]
+    """The numbers and booleans, each after a name such as ``Audit.Enabled``."""
+    hash: str
+    files: tuple[FileVersion, ...] = ()
+    """Those that .NET reads again when they change."""
+
+
 class NodeBuild(msgspec.Struct, frozen=True, kw_only=True):
     """The code that one process of a node runs."""
 
@@ -60,6 +79,13 @@ class NodeBuild(msgspec.Struct, frozen=True, kw_only=True):
     """Whether those files are known to hold all of its code."""
     is_outdated: bool
     """Whether they have changed since the process started."""
+    assembly: bytes = b""
+    """The path of a .NET program's main file; empty for another program."""
+    runtime_hash: str = ""
+    """Of its ``runtimeconfig.json``; empty if unknown."""
+    settings: ProcessSettings | None = None
+    settings_changed_at: float | None = None
+    """When one of their files changed while the process ran. From then on it may use either value of a setting."""
 
 
 class NodeReading(msgspec.Struct, frozen=True, tag=True):
@@ -72,4 +98,4 @@ class NodeReading(msgspec.Struct, frozen=True, tag=True):
     errors: tuple[LoggedError, ...] = ()
     snapshots: tuple[LoggedSnapshot, ...] = ()
     builds: dict[str, NodeBuild] = {}
-    """Those of the processes that were examined since the previous reading, by node."""
+    """Those of the processes that were examined since the previous reading, or whose settings changed, by node."""

@@ -7,6 +7,8 @@ from enum import StrEnum
 from pathlib import Path
 
 CONFMAN_PROGRAM = "Confman.Api.dll"
+DOTNET_SETTING_VARIABLE = r"[A-Za-z].*(__|:).+"
+"""A regular expression for the name of a variable that sets one of .NET's settings, such as ``Audit__Enabled``."""
 DEFAULT_START_TIMEOUT_S = 60.0
 SHELLS = frozenset(("sh", "bash", "dash", "ash", "ksh", "mksh", "zsh", "fish", "csh", "tcsh"))
 _OF_OTHER_CLUSTERS = r"ETCD_(?!UNSUPPORTED_ARCH$).*|ETCDCTL_.*|CONSUL_HTTP_.*|VAULT_\w*ADDR"

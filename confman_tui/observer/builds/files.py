@@ -22,6 +22,8 @@ _MODULE_ENDINGS = (".py", "/__init__.py", ".js", ".rb")
 _MAX_FOLLOWED_FILES = 50
 """A script in /usr/bin names many of its neighbours."""
 _MAX_SCRIPT_BYTES = 64 * 1024
+_RESOLUTION_S = 0.02
+"""Times this close count as equal: Linux rounds a process's start down to 10 ms."""
 INTERPRETER = re.compile(
     r"(python|pypy|java|node|deno|bun|ruby|perl|php|lua|luajit|dotnet|mono|erl|beam\.smp)[\d.]*t?", re.IGNORECASE
 )
@@ -146,6 +148,23 @@ def is_plain_python(file: Path) -> bool:
         if used.name == "__init__.py" or is_cut(used, text) or _PLACE_IN_PYTHON.search(text):
             return False
     return True
+
+
+def has_changed_since(file: Path, started: float) -> bool:
+    """Return whether the path may lead to other content than when a process was ``started``: the file was written,
+    replaced or removed, or a link or folder on the way to it was put in place.
+
+    A copy can keep its time of modification, but not that of its last change of status. A folder gets both times with
+    each new file, such as a log, and only the latter when it is renamed."""
+    since = started + _RESOLUTION_S
+    if not file.exists() or file.stat().st_ctime > since:
+        return True
+    for step in {file, *file.parents, *file.resolve().parents}:
+        status = step.lstat()
+        was_moved = step.is_symlink() or status.st_ctime - status.st_mtime > _RESOLUTION_S
+        if was_moved and status.st_ctime > since:
+            return True
+    return False
 
 
 class FileDigests:

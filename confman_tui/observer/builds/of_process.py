@@ -20,19 +20,19 @@ from confman_tui.observer.builds.files import (
     CODE_SUFFIXES,
     INTERPRETER,
     FileDigests,
+    has_changed_since,
     is_input_file,
     is_plain_python,
     program_files,
     script_text,
     short_hash,
 )
+from confman_tui.observer.builds.node_settings import runtime_hash_of, settings_of
 from confman_tui.observer.reader_messages import NodeBuild
 
 MAX_FILES = 2_000
 MAX_BYTES = 1 << 30
 """A larger build gets no hash."""
-_RESOLUTION_S = 0.02
-"""Times this close count as equal: Linux rounds a process's start down to 10 ms."""
 _SYSTEM_FOLDERS = ("/lib/", "/lib64/", "/usr/lib/", "/usr/lib64/", "/System/")
 _CODE_IN_ARGUMENTS = ("-m", "-c", "-e", "-cp", "-classpath")
 """An interpreter's options after which no argument is the file of its program."""
@@ -43,6 +43,8 @@ _HOT_RELOAD_VARIABLE = "DOTNET_MODIFIABLE_ASSEMBLIES"
 class _Code(NamedTuple):
     files: Sequence[Path]
     is_complete: bool
+    assembly: Path | None = None
+    """The main file of a .NET program."""
 
 
 _NOT_FOUND = _Code((), False)
@@ -59,7 +61,7 @@ def build_of(pid: int, port: int, digests: FileDigests, clock_offset_s: float = 
         code = _code_of(process)
         content_hash = _hash_of(code.files, digests)
         # only now, since the files may be rebuilt while we read them
-        is_outdated = any(_has_changed_since(file, started + _RESOLUTION_S) for file in code.files)
+        is_outdated = any(has_changed_since(file, started) for file in code.files)
     except PROCESS_ERRORS:
         return None
     return NodeBuild(
@@ -69,7 +71,15 @@ def build_of(pid: int, port: int, digests: FileDigests, clock_offset_s: float = 
         hash="" if is_outdated else content_hash,
         is_complete=code.is_complete,
         is_outdated=is_outdated,
+        assembly=b"" if code.assembly is None else bytes(code.assembly),
+        runtime_hash="" if code.assembly is None else runtime_hash_of(code.assembly, started),
+        settings=None if code.assembly is None else settings_of(process, code.assembly, started),
     )
+
+
+def hash_of_dotnet_build(assembly: Path, digests: FileDigests) -> str:
+    """Return the `NodeBuild.hash` that a process would get if it were started from this assembly now."""
+    return _hash_of(_dotnet_files(assembly), digests)
 
 
 def _listener(process: psutil.Process, port: int) -> psutil.Process | None:
@@ -99,14 +109,18 @@ def _code_of(process: psutil.Process) -> _Code:
     program = assembly if is_input_file(assembly) else _program_in_arguments(process, is_interpreter=is_interpreter)
     if program is None:
         return _NOT_FOUND if is_interpreter else _Code([executable, *_loaded_libraries(process.pid)], True)
-    files = program_files(program)
     if not (is_interpreter or program == assembly):  # the file may only be a plug-in or a hook of a compiled program
-        return _Code([executable, *files], False)
+        return _Code([executable, *program_files(program)], False)
     if program.suffix == ".dll":
-        # This file has the versions of the packages, whose native libraries are in other folders.
-        files += filter(is_input_file, [program.with_suffix(".deps.json")])
-        return _Code(files, _HOT_RELOAD_VARIABLE not in process.environ())
+        return _Code(_dotnet_files(program), _HOT_RELOAD_VARIABLE not in process.environ(), program)
+    files = program_files(program)
     return _Code(files, is_plain_python(program) and _imports_only_each_other(files))
+
+
+def _dotnet_files(assembly: Path) -> list[Path]:
+    # This file has the versions of the packages, whose native libraries are in other folders.
+    dependencies = assembly.with_suffix(".deps.json")
+    return [*program_files(assembly), *filter(is_input_file, [dependencies])]
 
 
 def _program_in_arguments(process: psutil.Process, *, is_interpreter: bool) -> Path | None:
@@ -147,22 +161,6 @@ def _imports_only_each_other(scripts: Sequence[Path]) -> bool:
             imported.append(statement.module or "")
     known = sys.stdlib_module_names | {module.stem for module in modules}
     return all(name.partition(".")[0] in known for name in imported)
-
-
-def _has_changed_since(file: Path, since: float) -> bool:
-    """Return whether the path may lead to other content than at that time: the file was written, replaced or removed,
-    or a link or folder on the way to it was put in place.
-
-    A copy can keep its time of modification, but not that of its last change of status. A folder gets both times with
-    each new file, such as a log, and only the latter when it is renamed."""
-    if not file.exists() or file.stat().st_ctime > since:
-        return True
-    for step in {file, *file.parents, *file.resolve().parents}:
-        status = step.lstat()
-        was_moved = step.is_symlink() or status.st_ctime - status.st_mtime > _RESOLUTION_S
-        if was_moved and status.st_ctime > since:
-            return True
-    return False
 
 
 def _hash_of(files: Sequence[Path], digests: FileDigests) -> str:

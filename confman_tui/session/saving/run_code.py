@@ -14,6 +14,7 @@ from confman_tui.core.event_loop import start_task
 from confman_tui.core.machine.processes import still_runs
 from confman_tui.observer.reader_messages import NodeBuild
 from confman_tui.results.manifest import Build
+from confman_tui.session.saving.cluster_build import cluster_build
 from confman_tui.storage.runs.git import Git, is_in_repository
 from confman_tui.storage.runs.run_folder import RunFolder
 
@@ -112,26 +113,16 @@ class RunBuilds:
         """``nodes`` responded when the run ``started``. ``latest`` may be of processes that have ended long before."""
         self._started = started
         self._nodes = frozenset(nodes)
-        self._ignored = {build for build in latest.values() if not still_runs(build.pid, build.identity)}
+        self._ignored = {build.identity for build in latest.values() if not still_runs(build.pid, build.identity)}
         self._served: set[tuple[str, NodeBuild]] = set()
 
     def update(self, latest: Mapping[str, NodeBuild], ended: float | None) -> Build | None:
         """Take in the nodes' ``latest`` builds, and return the run's; None while that of any node is unknown."""
         for node, build in latest.items():
-            if build not in self._ignored and (ended is None or build.started < ended):
+            if build.identity not in self._ignored and (ended is None or build.started < ended):
                 self._served.add((node, build))
         builds = [build for _, build in self._served]
         known_at_start = {node for node, build in self._served if build.started <= self._started}
         if not (self._nodes and self._nodes <= known_at_start):
             return None
-        hashes = {build.hash for build in builds}
-        is_outdated = any(build.is_outdated for build in builds)
-        is_complete = all(build.is_complete for build in builds)
-        if "" in hashes and not (is_outdated or is_complete):
-            return None
-        return Build(
-            hashes=() if "" in hashes else tuple(sorted(hashes)),
-            complete=is_complete,
-            outdated=is_outdated,
-            processes=tuple(sorted({build.identity for build in builds})),
-        )
+        return cluster_build(builds, ended)
