@@ -13,6 +13,12 @@ DEFAULT_START_TIMEOUT_S = 60.0
 SHELLS = frozenset(("sh", "bash", "dash", "ash", "ksh", "mksh", "zsh", "fish", "csh", "tcsh"))
 _OF_OTHER_CLUSTERS = r"ETCD_(?!UNSUPPORTED_ARCH$).*|ETCDCTL_.*|CONSUL_HTTP_.*|VAULT_\w*ADDR"
 """These would point a node or a setup command at another cluster. etcd needs the one exception on some machines."""
+_OF_OTHER_CONFMAN_NODES = (
+    r"(ASPNETCORE|DOTNET)_ENVIRONMENT"
+    r"|(ASPNETCORE_|DOTNET_)?((members|Kestrel(__|:)Endpoints)(__|:).+|publicEndPoint|BlobStore(__|:)ClusterToken)"
+)
+"""The first selects settings with fixed ports, and the others would add members or ports. ``CONFMAN_NODE_ID`` selects
+fixed ports too, but no child process inherits a ``CONFMAN…`` variable."""
 _ETCD_TIMING_VARIABLES = frozenset(("ETCD_ELECTION_TIMEOUT", "ETCD_HEARTBEAT_INTERVAL"))
 
 
@@ -72,6 +78,10 @@ class LaunchSpec:
     def with_variables(self, variables: Mapping[str, str]) -> LaunchSpec:
         return replace(self, variables={**self.variables, **variables})
 
+    def without_inherited_settings(self) -> LaunchSpec:
+        """Return the launch whose nodes get none of this program's variables that are settings of .NET."""
+        return replace(self, not_inherited=f"{self.not_inherited}|{DOTNET_SETTING_VARIABLE}")
+
 
 _HASHICORP_MARKS = (r"\[ERROR\]", r'"@level":"error"', r"snapshot complete")
 DEFAULT_MARKS: Mapping[str, tuple[str, ...]] = {
@@ -109,9 +119,7 @@ def confman_launch(build: Path) -> LaunchSpec:
             "HOME": "{dir}",
             "TMPDIR": "{dir}",
         },
-        # The first selects settings with fixed ports; the others would add members, and .NET ignores their case.
-        # CONFMAN_NODE_ID selects fixed ports too, but no child process inherits a CONFMAN… variable.
-        not_inherited=rf"(?i)ASPNETCORE_ENVIRONMENT|members__\d+|publicEndPoint|BlobStore__ClusterToken|{_OF_OTHER_CLUSTERS}",
+        not_inherited=f"(?i){_OF_OTHER_CONFMAN_NODES}|{_OF_OTHER_CLUSTERS}",  # .NET ignores the case
         marks=DEFAULT_MARKS["confman"],
     )
 

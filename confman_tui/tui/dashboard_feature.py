@@ -14,6 +14,7 @@ if TYPE_CHECKING:
     from confman_tui.commands.saved_runners import OpenedHistoryRun
     from confman_tui.presentation.graphs.graph import Graph
     from confman_tui.presentation.page import Tone
+    from confman_tui.results.comparison.model import RunComparison
     from confman_tui.results.parent import ParentResult
     from confman_tui.session.cluster_access.local_start import MakeLocalCluster
     from confman_tui.session.events import Event, FeatureEvent, ScenarioStarted
@@ -51,6 +52,10 @@ class DashboardFeature:
 
     def act(self, action: str, app: ConfmanApp) -> None:
         """Do what the key of one of its actions does."""
+
+    def offer_after(self, comparisons: Sequence[RunComparison], app: BaseApp) -> str:
+        """Return the line that ends the answer of this comparison, if one of its keys can take that further."""
+        return ""
 
     # -- its state
 

@@ -30,6 +30,7 @@ _ANSWER_METRICS = (
     "reads_p99_us",
     "writes_p99_us",
     "failed",
+    "client_stall_s",
 )
 RESOURCE_METRICS = ("peak_memory_bytes", "disk_per_written_byte")
 FAILURES_OF_A_SIDE = (
@@ -209,8 +210,8 @@ def _metrics_in_answer(
 
 
 def is_in_answer(experiment: Experiment, metric: ComparedMetric) -> bool:
-    """Return whether the metric decides the answer: throughput, p50, p99 and failures or, in a drill, write downtime,
-    client stall and node recovery."""
+    """Return whether the metric decides the answer: throughput, p50, p99, failures and client stall or, in a drill,
+    write downtime, client stall and node recovery."""
     return metric.name in (DURATION_METRICS if experiment.fault else _ANSWER_METRICS)
 
 

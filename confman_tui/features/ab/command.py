@@ -25,11 +25,7 @@ from confman_tui.start_checks import check_settings, check_threads_for
 class AbCommand(RunnerCommand[ExperimentPlan]):
     @override
     def plan(self, resolved: ResolvedSettings, flags: Flags, environ: Mapping[str, str]) -> ExperimentPlan:
-        plan = plan_experiment(resolved, flags, environ)
-        for side in plan.sides.values():
-            check_settings(side)
-            check_threads_for(side.settings)
-        return plan
+        return checked(plan_experiment(resolved, flags, environ))
 
     def plan_of_form(self, dashboard_flags: Flags, texts: Mapping[str, str]) -> ExperimentPlan:
         """``texts`` are those of its form on the dashboard, by field name."""
@@ -42,6 +38,14 @@ class AbCommand(RunnerCommand[ExperimentPlan]):
         self, plan: ExperimentPlan, make_local_cluster: MakeLocalCluster, printer: Printer | None = None
     ) -> int:
         return run_experiment(plan, make_local_cluster, printer)
+
+
+def checked(plan: ExperimentPlan) -> ExperimentPlan:
+    """Return the plan; raise UsageError if a side's samples can't run."""
+    for side in plan.sides.values():
+        check_settings(side)
+        check_threads_for(side.settings)
+    return plan
 
 
 def run_experiment(plan: ExperimentPlan, make_local_cluster: MakeLocalCluster, printer: Printer | None = None) -> int:

@@ -56,6 +56,8 @@ class Difference(msgspec.Struct, frozen=True):
     a: str | None
     b: str | None
     """None if it is not set on that side."""
+    setting: str = ""
+    """For a variable: its name if a Confman build's files have that setting, or else a very similar one's, if any."""
 
 
 class LogMention(msgspec.Struct, frozen=True):
@@ -155,8 +157,8 @@ class Experiment(msgspec.Struct, frozen=True, kw_only=True):
         return len(set(self.fingerprints)) > 1 and not self.differences
 
     @property
-    def varied_variables(self) -> list[str]:
-        return [one.name for one in self.differences if one.kind is SideDifferenceKind.VARIABLE]
+    def varied_variables(self) -> list[Difference]:
+        return [one for one in self.differences if one.kind is SideDifferenceKind.VARIABLE]
 
     def title_of(self, side: SideName) -> str:
         return self.a if side == "A" else self.b

@@ -14,6 +14,8 @@ from pathlib import Path
 from statistics import fmean
 from typing import NamedTuple
 
+import msgspec
+
 from confman_tui.core.clock import now
 from confman_tui.core.errors import UsageError
 from confman_tui.core.secret import hide_in_own_text
@@ -21,7 +23,8 @@ from confman_tui.core.sizes import KB
 from confman_tui.core.text.numbers import estimated_time
 from confman_tui.core.text.secret_forms import shown_variable
 from confman_tui.features.ab.fingerprint import SideIdentity, differences_between, fingerprints_of
-from confman_tui.features.ab.model import SIDES, Experiment, MeasuredLoad, SideName
+from confman_tui.features.ab.model import SIDES, Difference, Experiment, MeasuredLoad, SideDifferenceKind, SideName
+from confman_tui.features.ab.setting_names import closest_setting, names_in_build
 from confman_tui.features.ab.words import differences_text, warmup_text
 from confman_tui.observer.builds.files import FileDigests
 from confman_tui.results.statistics.paired_test import MIN_PAIRS
@@ -48,16 +51,20 @@ _DRILL_ROUND_S = 15.0
 _REQUEST_S = 0.01
 _WARMING_S = 40.0
 
-_SESSION_FLAGS = ("config", "output-dir", "label", "theme")
+SESSION_FLAGS = ("config", "output-dir", "label", "theme")
 _CLUSTER_FLAGS = ("system", "etcd", "launch-env", "api-key", *CLUSTER_FLAGS)
 _USAGE = f"{PROGRAM} {AB} takes two builds or launch files, or one of them or --demo with --vary NAME=V1,V2"
 
 
-class _Variant(NamedTuple):
+class Variant(NamedTuple):
     """What makes one side differ from the other."""
 
     title: str
     flags: Flags
+    inherits_settings: bool = True
+    """Whether its nodes get those of this program's variables that are settings of .NET."""
+    setting_names: tuple[str, ...] = ()
+    """The settings that its build is known to have, besides those in the build's own file."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -87,39 +94,40 @@ class ExperimentPlan:
 
     @property
     def estimated_sample_s(self) -> float:
-        settings = self.sides["A"].settings
-        scenarios = _scenarios_of(settings)
-        if scenarios:
-            durations_s = [_estimated_load_s(settings, scenario) for scenario in scenarios]
-        else:
-            rounds = settings.demo_nodes if settings.fault == ROLLING_RESTART else 1
-            durations_s = [rounds * _DRILL_ROUND_S]
-        start_s = _START_AND_STOP_S + (_WARMING_S if self.experiment.warms_new_nodes else 0.0)
-        return start_s + sum(self.experiment.warmup_s + seconds + _VERIFY_S for seconds in durations_s)
+        return estimated_sample_s(self.sides)
 
 
-def plan_experiment(resolved: ResolvedSettings, flags: Flags, environ: Mapping[str, str]) -> ExperimentPlan:
-    """Plan the experiment that ``resolved`` describes, which came from these flags and variables. Raises UsageError."""
+def estimated_sample_s(sides: Mapping[SideName, ResolvedSettings]) -> float:
+    settings = sides["A"].settings
+    scenarios = _scenarios_of(settings)
+    if scenarios:
+        durations_s = [_estimated_load_s(settings, scenario) for scenario in scenarios]
+    else:
+        rounds = settings.demo_nodes if settings.fault == ROLLING_RESTART else 1
+        durations_s = [rounds * _DRILL_ROUND_S]
+    start_s = _START_AND_STOP_S + (0.0 if settings.warmup_given else _WARMING_S)
+    warmup_s = max(side.settings.warmup_s for side in sides.values())
+    return start_s + sum(warmup_s + seconds + _VERIFY_S for seconds in durations_s)
+
+
+def plan_experiment(
+    resolved: ResolvedSettings, flags: Flags, environ: Mapping[str, str], variants: Sequence[Variant] = ()
+) -> ExperimentPlan:
+    """Plan the experiment that ``resolved`` describes, which came from these flags and variables. ``variants`` replace
+    the two that the command line names. Raises UsageError."""
     settings = resolved.settings
-    command = DRILL if "fault" in flags else BENCH
-    shared_flags = _shared_flags(resolved, flags, command)
-    variant_a, variant_b = _variants(settings, flags)
-    varied_flags = {}  # --vary may also name an environment variable of the nodes
-    if settings.vary and settings.vary.name in BY_NAME:
-        varied_flags[settings.vary.name] = settings.vary.values
-
-    sides = {}
-    for side, variant in zip(SIDES, (variant_a, variant_b), strict=True):
-        sides[side] = resolve(command, _merged(shared_flags, variant.flags), environ, resolved.config_file)
-    _refuse_without_effect([side.settings for side in sides.values()], varied_flags)
-    sides = _for_samples(sides, flags, varied_flags)
+    variant_a, variant_b = variants or _variants(settings, flags)
+    sides = settings_of_sides(resolved, flags, environ, (variant_a, variant_b))
     settings_a = sides["A"].settings
     settings_b = sides["B"].settings
 
     digests = FileDigests(settings.output_dir)
     identity_a = SideIdentity(settings_a, digests)
     identity_b = SideIdentity(settings_b, digests)
-    differences = differences_between(identity_a, identity_b, varied_flags)
+    differences = differences_between(identity_a, identity_b, _varied_flags(settings))
+    names = [*variant_a.setting_names, *variant_b.setting_names]
+    names += names_in_build(settings_a.launch_spec) + names_in_build(settings_b.launch_spec)
+    differences = [_with_closest_setting(difference, names) for difference in differences]
     experiment = Experiment(
         a=hide_in_own_text(variant_a.title),
         b=hide_in_own_text(variant_b.title),
@@ -134,6 +142,37 @@ def plan_experiment(resolved: ResolvedSettings, flags: Flags, environ: Mapping[s
         fail_on_worse=settings.fail_on == "worse",
     )
     return ExperimentPlan(settings, sides, experiment, {"A": identity_a, "B": identity_b})
+
+
+def settings_of_sides(
+    resolved: ResolvedSettings, flags: Flags, environ: Mapping[str, str], variants: Sequence[Variant]
+) -> dict[SideName, ResolvedSettings]:
+    """Return the settings of each side's samples. Raises UsageError."""
+    command = DRILL if "fault" in flags else BENCH
+    shared_flags = _shared_flags(resolved, flags, command)
+    varied_flags = _varied_flags(resolved.settings)
+    sides = {}
+    for name, variant in zip(SIDES, variants, strict=True):
+        side = resolve(command, _merged(shared_flags, variant.flags), environ, resolved.config_file)
+        spec = side.settings.launch_spec
+        if spec is not None and not variant.inherits_settings:
+            side = replace(side, settings=replace(side.settings, launch_spec=spec.without_inherited_settings()))
+        sides[name] = side
+    _refuse_without_effect([side.settings for side in sides.values()], varied_flags)
+    return _for_samples(sides, flags, varied_flags)
+
+
+def _varied_flags(settings: Settings) -> dict[str, tuple[str, str]]:
+    """Return the two values of the flag that ``--vary`` names. It may also name a variable of the nodes."""
+    if settings.vary and settings.vary.name in BY_NAME:
+        return {settings.vary.name: settings.vary.values}
+    return {}
+
+
+def _with_closest_setting(difference: Difference, names: Sequence[str]) -> Difference:
+    if difference.kind is not SideDifferenceKind.VARIABLE:
+        return difference
+    return msgspec.structs.replace(difference, setting=closest_setting(difference.name, names))
 
 
 def _merged(shared: Flags, own: Flags) -> Flags:
@@ -191,7 +230,7 @@ def command_line_of_form(texts: Mapping[str, str], dashboard_flags: Flags) -> tu
     if not (compares_builds or varies_on_a):
         raise UsageError("give either two builds or launch files as A and B, or a variable to vary on A")
 
-    carried_over = set(_SESSION_FLAGS)
+    carried_over = set(SESSION_FLAGS)
     if _is_dashboards_cluster(a, dashboard_flags):
         carried_over.update(_CLUSTER_FLAGS)
     varied_name = typed.get("vary", "").partition("=")[0]
@@ -237,7 +276,7 @@ def _shared_flags(resolved: ResolvedSettings, flags: Flags, command: str) -> Fla
     return {**shared, "headless": True, "read-only": False}
 
 
-def _variants(settings: Settings, flags: Flags) -> list[_Variant]:
+def _variants(settings: Settings, flags: Flags) -> list[Variant]:
     """Return the variant of A and that of B: two builds, or one build or the demo cluster with two varied values."""
     builds = settings.words  # the positional arguments
     variation = settings.vary
@@ -252,9 +291,9 @@ def _variants(settings: Settings, flags: Flags) -> list[_Variant]:
         raise UsageError(_USAGE)
 
     if is_demo:
-        clusters = [_Variant("the demo cluster", {"demo-ports": "auto"})]
+        clusters = [Variant("the demo cluster", {"demo-ports": "auto"})]
     else:
-        clusters = [_Variant(build, {"launch": build}) for build in builds]
+        clusters = [Variant(build, {"launch": build}) for build in builds]
     if variation is None:
         return [clusters[0], clusters[-1]]  # the demo cluster is compared with itself
     _refuse_unfit_variation(variation.name, flags, is_demo=is_demo)
@@ -275,12 +314,12 @@ def _refuse_unfit_variation(name: str, flags: Flags, *, is_demo: bool) -> None:
         )
 
 
-def _with_value(cluster: _Variant, name: str, value: str) -> _Variant:
+def _with_value(cluster: Variant, name: str, value: str) -> Variant:
     """Return the variant in which a flag, or a variable of the nodes, has this value."""
     if name in VARIABLE_FLAGS:
-        return _Variant(f"{cluster.title} with {name}={value}", {**cluster.flags, name: value})
+        return Variant(f"{cluster.title} with {name}={value}", {**cluster.flags, name: value})
     title = f"{cluster.title} with {name}={shown_variable(name, value)}"
-    return _Variant(title, {**cluster.flags, "launch-env": [f"{name}={value}"]})
+    return Variant(title, {**cluster.flags, "launch-env": [f"{name}={value}"]})
 
 
 def _refuse_without_effect(sides: list[Settings], varied_flags: Collection[str]) -> None:

@@ -15,7 +15,7 @@ from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_OK, EXIT_REGRESSION,
 from confman_tui.features.ab import answer as answers
 from confman_tui.features.ab import words
 from confman_tui.features.ab.answer import UNDECIDED, Answer, AnswerKind, MetricOfLoad
-from confman_tui.features.ab.model import SIDES, Experiment, MeasuredLoad
+from confman_tui.features.ab.model import SIDES, Difference, Experiment, MeasuredLoad
 from confman_tui.features.ab.paired import compare_experiment
 from confman_tui.findings.finding import Finding
 from confman_tui.results.comparison.documents import comparison_document
@@ -58,10 +58,11 @@ class ExperimentResult:
         return answers.least_sensitive_metric(self.experiment, self.comparisons)
 
     @property
-    def possibly_unread_variables(self) -> list[str]:
-        """The variables in which the sides differ, unless the answer shows a difference."""
-        shows_nothing = self.decision.kind in (AnswerKind.NO_DIFFERENCE, AnswerKind.TOO_FEW)
-        return self.experiment.varied_variables if shows_nothing else []
+    def possibly_unread_variables(self) -> list[Difference]:
+        """The variables in which the sides differ, unless they are a build's settings or the answer shows a change."""
+        if self.decision.kind not in (AnswerKind.NO_DIFFERENCE, AnswerKind.TOO_FEW):
+            return []
+        return [variable for variable in self.experiment.varied_variables if variable.setting != variable.name]
 
     @cached_property
     def sample_reasons(self) -> tuple[ExitReason, ...]:

@@ -77,9 +77,9 @@ class SampleTaker(FreshRun):
         self.file_system = file_system_of(folders[0]).name if folders else ""
         self.log_mentions = {}
         for variable in self._experiment.varied_variables:
-            line = line_that_names(variable, folders)
+            line = line_that_names(variable.name, folders)
             if line:
-                self.log_mentions[variable] = line
+                self.log_mentions[variable.name] = line
 
     def _load_runs(self) -> list[_LoadRun]:
         """Return the run of each load; fewer if the sample ended before its last load."""

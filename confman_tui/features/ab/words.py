@@ -183,16 +183,22 @@ def method_text(experiment: Experiment) -> str:
 _USED_BY_ETCD = "recognized and used environment variable"
 
 
-def unread_variable_text(experiment: Experiment, variable: str) -> str:
+def unread_variable_text(experiment: Experiment, variable: Difference) -> str:
     """Say that a variable may have had no effect, and quote what the nodes logged about it. The quote is left out only
-    if etcd says that it used the variable, since a log may name one only to reject it."""
-    mentions = [mention for mention in experiment.log_mentions if mention.variable == variable]
+    if etcd says that it used the variable, since a log may name one only to reject it. Most servers log no variable, so
+    only a setting of almost the same name is a reason to doubt the spelling."""
+    name = one_line(variable.name, 80)
+    mentions = [mention for mention in experiment.log_mentions if mention.variable == variable.name]
     if mentions and all(_USED_BY_ETCD in mention.line for mention in mentions):
-        return f"the nodes logged that they recognized and used the variable {one_line(variable, 80)}"
+        return f"the nodes logged that they recognized and used the variable {name}"
     mentions.sort(key=lambda mention: mention.side)
     quoted = "; ".join(f'{mention.side}: "{one_line(mention.line, 240)}"' for mention in mentions)
-    logs = f"their logs name it: {quoted}" if quoted else "their logs don't name it, so check its spelling"
-    return f"whether the nodes read the variable {one_line(variable, 80)} can't be known; {logs}"
+    text = f"whether the nodes read the variable {name} can't be known"
+    if quoted:
+        text += f"; their logs name it: {quoted}"
+    if variable.setting:
+        text += f"; check its spelling: the build's settings have {one_line(variable.setting, 80)}"
+    return text
 
 
 def disturbance_text(retaken: RetakenPair) -> str:

@@ -47,7 +47,7 @@ def settings_of(process: psutil.Process, assembly: Path, started: float) -> Proc
         versions = tuple(version_of(file) for file in config.files)
         if any(has_changed_since(file, started) for file in (*config.files, runtime_file(assembly)) if file.exists()):
             return None
-    except ValueError, *PROCESS_ERRORS:
+    except (ValueError, *PROCESS_ERRORS):
         return None
 
     entries = recorded_entries(config.in_effect)
@@ -91,12 +91,16 @@ def version_of(file: Path) -> FileVersion:
         return FileVersion(bytes(file), None)
 
 
+def is_secret_setting(name: str) -> bool:
+    """Return whether a setting or one of its sections is named like a secret, or is one, as an API key can be."""
+    return any(is_secret_name(part) or secrets_in_text(part) for part in re.split(r"[:.]", name))
+
+
 def _without_secrets(entries: Iterable[ConfigEntry]) -> list[ConfigEntry]:
-    """Leave out what is named like a secret or is in such a section, and hide a password in a URL or other text."""
+    """Leave out the secret settings, and hide a password in the URL or connection string of another."""
     kept = []
     for name, text in entries:
-        is_secret = any(map(is_secret_name, re.split(r"[:.]", name))) or secrets_in_text(name.replace(":", "\n"))
-        if not is_secret:
+        if not is_secret_setting(name):
             # not `hide`: the hash must not depend on which secrets this program was given
             kept.append(ConfigEntry(name, shown_variable(name, text, lambda rest, _: rest)))
     return kept

@@ -18,6 +18,7 @@ from confman_tui.presentation.renderers.text_bars import TextBars
 from confman_tui.presentation.tables.comparison_notes import MAX_BRIEF_NOTES, sides_title
 from confman_tui.presentation.tables.terminal import StyledLine, wrapped
 from confman_tui.results.comparison.model import RunComparison
+from confman_tui.tui.base_app import BaseApp
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.keys.border import CLOSE, BorderKeys, border_line
 from confman_tui.tui.screens.dialog import Box, Dialog, DialogHost
@@ -56,13 +57,15 @@ class ComparisonOverviewDialog(ResultDialog):
     ) -> None:
         """``problems`` say which runs were left out, and ``details`` makes the dialog with all metrics."""
         super().__init__(renderer, sides_title(comparisons))
-        self._comparisons = comparisons
+        self.comparisons = comparisons
         self._details = details
         self._write_report = write_report
         self._page = overview_page(comparisons, problems)
         self._picture = overview_bars(comparisons, problems)
         host = cast(DialogHost, self.app)
-        self._intro = intro_lines(comparisons, host.shown_key("experiment"))
+        app = cast(BaseApp, self.app)
+        offers = (feature.offer_after(comparisons, app) for feature in app.state.features.values())
+        self._intro = intro_lines(comparisons, host.shown_key("experiment"), offer=next(filter(None, offers), ""))
         reset_key = host.shown_key("put_back")
         warnings = comparison_page(comparisons, problems, reset_key=reset_key, with_graphs=False).warnings
         self._notes = [(warning.glyph, warning.text, True) for warning in warnings]
@@ -132,7 +135,7 @@ class ComparisonOverviewDialog(ResultDialog):
         graphs.display = self._selected is not None
         graphs.styles.height = min(max(room, _MIN_GRAPH_LINES), _MAX_GRAPH_LINES)
         scenario = None if self._selected is None else self._picture.bars[self._selected].scenario
-        graph = None if scenario is None else overview_graph(self._comparisons[scenario])
+        graph = None if scenario is None else overview_graph(self.comparisons[scenario])
         graphs.visible = graph is not None
         self.draw([graph])
 
