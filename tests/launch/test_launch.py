@@ -56,6 +56,8 @@ def family_of(cluster):
 def test_confman_is_started_as_its_manual_says(tmp_path, monkeypatch):
     build, path = confman_build(tmp_path)
     inherited = {"ASPNETCORE_ENVIRONMENT": "node1", "CONFMAN_NODE_ID": "1", "members__7": "x", "DOTNET_ROOT": "/opt"}
+    of_other_nodes = {"DOTNET_ENVIRONMENT": "node1", "ASPNETCORE_members__8": "x", "Kestrel__Endpoints__A__Url": "x"}
+    inherited |= of_other_nodes
     for name, value in {"PATH": path, "CONFMAN_BENCH_API_KEY": "ours", **inherited}.items():
         monkeypatch.setenv(name, value)
     with LaunchedCluster(load_launch(str(build), {"Raft__SnapshotInterval": "3000"})) as cluster:
@@ -76,6 +78,7 @@ def test_confman_is_started_as_its_manual_says(tmp_path, monkeypatch):
         assert members == {f"members__{index}": f"{one}/" for index, one in enumerate(started)}
         assert (variables["Raft__SnapshotInterval"], variables["DOTNET_ROOT"]) == ("3000", "/opt")
         assert not {"ASPNETCORE_ENVIRONMENT", "CONFMAN_NODE_ID", "CONFMAN_BENCH_API_KEY"} & variables.keys()
+        assert not of_other_nodes.keys() & variables.keys()
         assert not os.path.lexists(node["cwd"])
 
 

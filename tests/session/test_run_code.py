@@ -3,10 +3,11 @@
 import os
 import shutil
 
+import msgspec
 import pytest
 
 from confman_tui.core.machine.processes import identity_of
-from confman_tui.observer.reader_messages import NodeBuild
+from confman_tui.observer.reader_messages import NodeBuild, ProcessSettings
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.run_kind import RunKind
 from confman_tui.session.saving.run_code import CodeRecorder, RunBuilds
@@ -67,3 +68,34 @@ async def test_a_build_is_written_at_the_end_of_its_run_or_later_but_brings_no_r
     assert read_manifest(running.path).build is None
     running.update(complete=True)
     assert read_manifest(running.path).build.hashes == ("old",)
+
+
+def with_settings(values, settings_hash="s", runtime_hash="r", changed_at=None):
+    settings = ProcessSettings(tuple(values.items()), settings_hash)
+    fields = {"settings": settings, "runtime_hash": runtime_hash, "settings_changed_at": changed_at}
+    return msgspec.structs.replace(build("old"), **fields)
+
+
+def test_a_setting_in_which_the_nodes_differ_has_no_value():
+    first = with_settings({"Audit.Enabled": True, "Batch": 1, "coldStart": True})
+    second = with_settings({"audit.enabled": True, "Batch": True}, "other")
+    found = RunBuilds(STARTED, "ab", {}).update({"a": first, "b": second}, None)
+    assert {name.lower(): value for name, value in found.settings.values.items()} == {
+        "audit.enabled": True,
+        "batch": None,
+        "coldstart": None,
+    }
+    assert found.settings.hash not in ("", "s", "other")
+    assert found.runtime_hash == "r"
+
+
+def test_the_settings_are_unknown_if_those_of_one_node_are():
+    found = RunBuilds(STARTED, "ab", {}).update({"a": with_settings({}), "b": build("old")}, None)
+    assert (found.hashes, found.runtime_hash, found.settings) == (("old",), "", None)
+
+
+@pytest.mark.parametrize(("ended", "are_known"), [(110.0, True), (130.0, False), (None, False)])
+def test_a_changed_settings_file_counts_only_for_the_runs_that_had_not_ended(ended, are_known):
+    builds = RunBuilds(STARTED, ["a"], {})
+    builds.update({"a": with_settings({})}, None)
+    assert (builds.update({"a": with_settings({}, changed_at=120.0)}, ended).settings is not None) is are_known

@@ -15,6 +15,7 @@ is the project's folder, and not that of the program.
 
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from itertools import chain
 from pathlib import Path
 from typing import NamedTuple
 
@@ -75,10 +76,8 @@ def config_of(process: psutil.Process, assembly: Path) -> ProcessConfig:
         arguments.values(),
         of_node_files.values(),
     )
-    # a name is spelled as in the files, whatever the case of the variable that sets it
-    spelled = {key: ConfigEntry(in_files.get(key, entry).name, entry.text) for key, entry in in_effect.items()}
     names_in_files = tuple(entry.name for entry in in_files.values())
-    return ProcessConfig(spelled, of_each_file[0], names_in_files, (*files, *node_files))
+    return ProcessConfig(in_effect, of_each_file[0], names_in_files, (*files, *node_files))
 
 
 def read_config(file: Path) -> Config:
@@ -112,7 +111,12 @@ def _flattened(value: object, sections: tuple[str, ...]) -> Iterator[ConfigEntry
 
 
 def _merged(*sources: Iterable[ConfigEntry]) -> Config:
-    return {entry.name.lower(): entry for source in sources for entry in source}
+    """Return each setting with its last text. Its name keeps the first spelling, whatever the case of a later one."""
+    merged: Config = {}
+    for entry in chain(*sources):
+        key = entry.name.lower()
+        merged[key] = ConfigEntry(merged.get(key, entry).name, entry.text)
+    return merged
 
 
 def _without_prefix(prefix: str, variables: Iterable[ConfigEntry]) -> Iterator[ConfigEntry]:

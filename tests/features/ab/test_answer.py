@@ -43,6 +43,11 @@ def test_five_pairs_show_their_numbers_and_no_answer():
     assert "worse" not in text_of(result)
 
 
+@pytest.mark.parametrize(("stall_s", "answer"), [(1.2, "B is worse than A in client stall"), (0.2, "no difference")])
+def test_a_longer_client_stall_is_an_answer_unless_it_is_only_a_slow_request(stall_s, answer):
+    assert result_of(with_metric(drifting_pairs(8), "client_stall_s", 0.05, stall_s)).answer.startswith(answer)
+
+
 def test_a_slower_build_that_wrote_less_is_not_partly_better():
     result = result_of(with_metric(drifting_pairs(8, 0.3), "peak_memory_bytes", 9e7, 6e7))
     assert (result.overall, result.short_answer) == ("worse", "B is worse")
@@ -125,9 +130,20 @@ def test_the_answer_is_followed_by_the_numbers_the_notes_and_the_sides():
 
 
 def test_a_variable_without_effect_may_not_have_been_read():
-    doubt = "whether the nodes read the variable GOGC can't be known; their logs "
-    assert doubt + "don't name it" in words_of(result_of(drifting_pairs(8), **GOGC))
+    doubt = "whether the nodes read the variable GOGC can't be known"
+    assert doubt in words_of(result_of(drifting_pairs(8), **GOGC))
     assert doubt not in words_of(result_of(drifting_pairs(8, 0.5), **GOGC))
+
+
+@pytest.mark.parametrize(
+    ("setting", "is_doubted", "is_misspelled"),
+    [("", True, False), ("Audit__Enable", False, False), ("Audit__Enabled", True, True)],
+)
+def test_only_a_similar_setting_puts_a_variables_spelling_in_doubt(setting, is_doubted, is_misspelled):
+    variable = Difference(SideDifferenceKind.VARIABLE, "Audit__Enable", "true", "false", setting)
+    text = words_of(result_of(drifting_pairs(8), fingerprints=("aaaa", "bbbb"), differences=(variable,)))
+    assert ("can't be known" in text, "spelling" in text) == (is_doubted, is_misspelled)
+    assert ("check its spelling: the build's settings have Audit__Enabled" in text) == is_misspelled
 
 
 def test_even_the_brief_result_of_a_saved_experiment_quotes_the_lines_that_reject_a_variable(tmp_path):

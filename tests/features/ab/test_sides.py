@@ -229,3 +229,19 @@ def test_a_log_line_that_names_a_variable_is_quoted_in_part(tmp_path, variable, 
     folders = [tmp_path / "gone", tmp_path]
     remember(["hunter"])
     assert line_that_names(variable, folders) == line
+
+
+@pytest.mark.parametrize(
+    ("variable", "setting"),
+    [
+        ("AUDIT__enabled", "AUDIT__enabled"),
+        ("Audit__Enable", "Audit__Enabled"),
+        ("Audit_Enabled", "Audit__Enabled"),
+        ("Raft__BatchMaxWaitMs", ""),
+        ("DOTNET_gcServer", ""),
+    ],
+)
+def test_a_varied_variable_is_looked_up_in_the_settings_of_a_confman_build(variable, setting):
+    write_files("old/build", {"appsettings.json": '{"Audit": {"Enabled": true}, "Raft": {"BatchMaxSize": 50}}'})
+    (difference,) = plan_of(f"old/build --vary {variable}=0,1").experiment.differences
+    assert difference.setting == setting

@@ -78,7 +78,7 @@ class AbDashboard(DashboardFeature):
         key = app.shown_key(_START.id)
         if sides is None or not key:
             return ""
-        offer = f"press {key} to measure both sides in turns, which finds smaller changes"
+        offer = f"press {key} to measure both in turns and find smaller changes"
         try:
             return f"{offer}: {estimated_time(sides.estimated_s({}))}"
         except UsageError:  # the form says what is wrong

@@ -48,8 +48,8 @@ class CopiesForm(FormDialog[ExperimentPlan]):
         old_values = [f"{dotted(name)} {value or 'not set'}" for name, value, _ in differing]
         new_values = [f"{dotted(name)} {value or 'not set'}" for name, _, value in differing]
         lines = [
-            " · ".join((f"A  {old.title}", *_first_few(old_values))),
-            " · ".join((f"B  {new.title}", *_first_few(new_values))),
+            " · ".join((f"A: {old.title}", *_first_few(old_values))),
+            " · ".join((f"B: {new.title}", *_first_few(new_values))),
         ]
         left_out = list(dict.fromkeys(map(dotted, (*sides.old.left_out, *sides.new.left_out))))
         lines.append("Each has the settings that it was measured with, but its own addresses and folders.")
