@@ -2,11 +2,13 @@
 
 from confman_tui.core import errors
 from confman_tui.core.machine.local_limits import check_can_start_threads
+from confman_tui.core.text.numbers import counted
 from confman_tui.feature import features
 from confman_tui.settings import ResolvedSettings, Settings
 from confman_tui.settings.faults.injection import FaultInjectionMethods
 from confman_tui.settings.options.cluster import AUTO
 from confman_tui.systems import SYSTEMS
+from confman_tui.systems.launch import LaunchKind, LaunchSpec
 from confman_tui.systems.registry import reference
 
 _THREADS_PER_SESSION, _THREADS_PER_CHILD_PROCESS = 16, 3
@@ -26,6 +28,8 @@ def check_settings(resolved: ResolvedSettings) -> None:
 
         if why := why_unsynced_data_is_unknown():
             raise errors.UsageError(f"--lose-unsynced needs TMPDIR on a file system such as ext4: {why}")
+    if settings.launch_spec is not None and settings.launch_spec.kind is LaunchKind.CONFMAN:
+        _check_members_of_build(settings.launch_spec, settings.demo_nodes)
     if settings.system != AUTO and settings.traits.needs_cluster:
         SYSTEMS[reference(settings.system, dict(settings.system_options))]  # loads a plug-in
     if settings.faults is not None or (
@@ -36,6 +40,22 @@ def check_settings(resolved: ResolvedSettings) -> None:
         check_faults(settings)
     for feature in features():
         feature.check_settings(settings)
+
+
+def _check_members_of_build(spec: LaunchSpec, nodes: int) -> None:
+    """Our variables replace only the first members of a build's own list. Any further one may be a node of the user's,
+    which the launched nodes would then ask for its vote."""
+    from confman_tui.observer.builds.dotnet_config import BASE_FILE, read_config
+
+    try:
+        members = [name for name in read_config(spec.source / BASE_FILE) if name.startswith("members:")]
+    except OSError, ValueError:
+        return  # the nodes say what is wrong with the file
+    if not {f"members:{index}" for index in range(nodes)}.issuperset(members):
+        raise errors.UsageError(
+            f"--launch {spec.name}: its {BASE_FILE} has {len(members)} members, so {counted(nodes, 'node')} would "
+            f"contact another cluster; remove them from the file, or give --demo-nodes {len(members)}"
+        )
 
 
 def check_threads_for(settings: Settings) -> None:

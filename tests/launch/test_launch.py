@@ -5,6 +5,7 @@ import os
 import signal
 import subprocess
 import sys
+from contextlib import nullcontext
 
 import psutil
 import pytest
@@ -14,7 +15,10 @@ from confman_tui.faults.control import FaultRefusedError
 from confman_tui.launch.etcd import EtcdCluster
 from confman_tui.launch.launched import LaunchedCluster
 from confman_tui.launch.node_exit import exit_reason
+from confman_tui.settings import resolve
+from confman_tui.settings.command_table import BENCH
 from confman_tui.settings.local_cluster.launch_file import load_launch
+from confman_tui.start_checks import check_settings
 from tests.support.launches import CRASH_CAUSE, CRASH_LOG, confman_build, write_program
 from tests.support.program import environment, runs
 from tests.support.waiting import DEADLINE_S, wait_for
@@ -239,3 +243,12 @@ def test_a_cluster_that_does_not_start_says_why(tmp_path, command, more, error, 
     with pytest.raises(error, match=words), cluster:
         cluster.wait_ready(DEADLINE_S)
     assert (cluster.pids, cluster.data_folder) == ({}, None)
+
+
+@pytest.mark.parametrize(("nodes", "is_refused"), [(1, True), (3, False), (5, False)])
+def test_a_build_whose_own_members_would_outlast_ours_is_refused(tmp_path, nodes, is_refused):
+    build, _ = confman_build(tmp_path)
+    (build / "appsettings.json").write_text(json.dumps({"Members": ["http://127.0.0.1:1/"] * 3}))
+    resolved = resolve(BENCH, {"launch": str(build), "demo-nodes": str(nodes)}, {}, tmp_path / "no-settings.toml")
+    with pytest.raises(UsageError, match="has 3 members, so 1 node would contact") if is_refused else nullcontext():
+        check_settings(resolved)

@@ -25,8 +25,9 @@ from confman_tui.tui.screens.dialog import Box, Dialog, DialogHost
 from confman_tui.tui.screens.result_dialog import ResultDialog, styled_contents
 from confman_tui.tui.text import clean, fit
 
-_MIN_SHOWN_ROWS = 5
-"""With the line that says which rows these are, they take as much room as the six rows of the default suite."""
+_MIN_SHOWN_ROWS = 7
+"""With the line that says which rows these are, they take as much room as the default suite's six rows and those of
+its downtime and snapshots."""
 _GRAPH_LINES = 9
 """What rows and notes leave for the graph, as far as they can."""
 _MIN_GRAPH_LINES = 5
@@ -143,8 +144,8 @@ class ComparisonOverviewDialog(ResultDialog):
         """Return the lines of the bars, with their heading and legend, for ``room`` lines.
 
         A high terminal gets a line of space between the rows. If the rows do not fit, only those around the selected
-        row are shown, with a line such as ``rows 3 to 7 of 12``. At least five rows are shown even if ``room`` is
-        smaller. Six are never cut, since that line would take the place of the sixth.
+        row are shown, with a line such as ``rows 3 to 7 of 12``. At least seven rows are shown even if ``room`` is
+        smaller. Eight are never cut, since that line would take the place of the eighth.
         """
         bars = TextBars(self._picture, width - len(_CURSOR))
         rows = bars.rows
