@@ -148,6 +148,13 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     items[:] = ordered if others else items
 
 
+@pytest.fixture(scope="session", autouse=True)
+def state_folder_is_not_the_developers(tmp_path_factory):
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv("XDG_STATE_HOME", str(tmp_path_factory.mktemp("state")))
+        yield
+
+
 @pytest.fixture(scope="module", autouse=True)
 def ports_are_released():
     yield

@@ -165,6 +165,16 @@ class PollingMode:
     def on_late_poll(self, node: str, at: float) -> bool:
         return self._last_poll_succeeded.get(node, True) and self.report_trouble(at, f"{node}: no answer yet")
 
+    def needs_write(self, at: float, last_acked_write_start: float) -> bool:
+        """Return whether a probe that writes as little as it can must write now.
+
+        One write has to succeed after the start, and after each sign of trouble. After an incident, writes go on for
+        `HEALTHY_BEFORE_NORMAL_MODE_S`, to time a downtime that may be about to begin. A node that keeps polling fast
+        for hours, because it never becomes ready, is no reason to write.
+        """
+        is_incident_recent = self._has_incident and at - self._last_trouble_at < HEALTHY_BEFORE_NORMAL_MODE_S
+        return is_incident_recent or last_acked_write_start <= self._last_trouble_at
+
     def tick(self, at: float, view: ClusterView, last_write_start: float, last_acked_write_start: float) -> bool:
         """End fast mode if the trouble is over; return whether it ended. Write start times are 0 before any write."""
         if not self.fast:

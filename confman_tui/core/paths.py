@@ -60,6 +60,10 @@ def theme_file() -> Path:
     return state_dir() / "theme"
 
 
+def warmth_notes_dir() -> Path:
+    return state_dir() / "warmth"
+
+
 def ensure_folder(folder: Path) -> Path:
     """Create the folder for this user only, if it is missing, and return it. Raises OSError."""
     folder.mkdir(mode=0o700, parents=True, exist_ok=True)

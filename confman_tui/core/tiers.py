@@ -41,7 +41,9 @@ TIERS: Final[Mapping[str, Tier]] = {
 }
 """The tiers by name. A tier's name may be a prefix of another's, as with ``large`` and ``large-1mb``."""
 
-_OUR_NAMESPACE_PATTERN = rf"(?a)bench-(?:{'|'.join(TIERS)})-(?:\d{{3}}|owner)|{'|'.join(SHARED_NAMESPACES)}"
+_OUR_NAMESPACE_PATTERN = (
+    rf"(?a)bench-(?:{'|'.join(TIERS)})-(?:\d{{3}}|owner)|bench-audit-[0-9a-f]{{8}}|{'|'.join(SHARED_NAMESPACES)}"
+)
 
 
 def is_benchmark_namespace(namespace: str) -> bool:
@@ -74,6 +76,11 @@ def owner_namespace(tier: str) -> str:
 def marks_namespace(tier: str) -> str:
     """Return the namespace in which ``clean --force`` tells a running benchmark that it has removed the tier's data."""
     return f"bench-{tier}-920"
+
+
+def audit_namespace(token: str) -> str:
+    """Return a namespace that exists for a moment, to test Confman's audit trail. ``token`` is eight hex digits."""
+    return f"bench-audit-{token}"
 
 
 def namespaces_of(tier: Tier) -> tuple[str, ...]:

@@ -15,7 +15,7 @@ import msgspec
 import psutil
 
 from confman_tui.clients.addresses import host_of, is_loopback, port_of
-from confman_tui.core.machine.processes import PROCESS_ERRORS
+from confman_tui.core.machine.processes import PROCESS_ERRORS, identity_of
 from confman_tui.faults.local_process import WILDCARD_ADDRESSES, listening_sockets, strip_ipv4_mapped_prefix
 
 _FORWARDERS = frozenset(
@@ -130,18 +130,30 @@ def processes_of(nodes: Sequence[str]) -> dict[str, psutil.Process]:
     return processes
 
 
-def youngest_local_start(nodes: Collection[str]) -> float | None:
-    """Return when the youngest node's process started, in epoch seconds. Return None if any node is on another
-    machine, or may be behind a tunnel: a process with a forwarder's name, or one that has connected to others and is
-    not known to be a node. Blocks as `processes_of` does."""
+class LocalNodeProcess(msgspec.Struct, frozen=True):
+    name: str
+    """Tells it from every other node's process, and can be a file's name."""
+    started_at: float
+    """In epoch seconds."""
+
+
+def local_node_processes(nodes: Collection[str]) -> dict[str, LocalNodeProcess]:
+    """Return each node's process. Return none if any node is on another machine, or may be behind a tunnel: a process
+    with a forwarder's name, or one that has connected to others and is not known to be a node. Blocks as
+    `processes_of` does."""
     processes = processes_of(local_nodes(nodes))
     if len(processes) < len(nodes):
-        return None
+        return {}
     unproven = processes.keys() - _nodes_themselves(processes)
     with suppress(*PROCESS_ERRORS):
         if not any(_Sockets.of(processes[node]).has_connected for node in unproven):
-            return max(process.create_time() for process in processes.values())
-    return None
+            return {node: _described(node, process) for node, process in processes.items()}
+    return {}
+
+
+def _described(node: str, process: psutil.Process) -> LocalNodeProcess:
+    started_at = process.create_time()
+    return LocalNodeProcess(f"{port_of(node)}-{identity_of(process.pid) or started_at}", started_at)
 
 
 def is_known_forwarder(process: psutil.Process) -> bool:

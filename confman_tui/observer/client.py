@@ -27,6 +27,7 @@ from confman_tui.history.operation import WRITES, Kind, Operation, OperationSink
 from confman_tui.observer.messages import (
     EndFalseAlarm,
     EndRecoveryTracking,
+    IdleCheck,
     MembersRead,
     ModeChanged,
     NodePolled,
@@ -40,6 +41,7 @@ from confman_tui.observer.messages import (
     ProbeWriteStarted,
     RegistersStopped,
     ScrapeAll,
+    SetIdleCheck,
     SetRegistersPaused,
     SetWriteLogging,
     StartProbe,
@@ -80,6 +82,7 @@ class Observer:
     """Whether `start` has succeeded. From then on, the process is restarted if it ends."""
     _closed = False
     _probing = False
+    _idle_check = IdleCheck.REGULAR
     _logging_writes = False
     _logging_since = 0.0
     _fast_polling_since = 0.0
@@ -216,6 +219,7 @@ class Observer:
 
     def _repeat_requests(self) -> None:
         self._send(SetWriteLogging(self._logging_writes, self._run_probe_s))
+        self._send(SetIdleCheck(self._idle_check))
         if self._probing:
             self._send(StartProbe())
         if self._registers_run_id:
@@ -283,6 +287,11 @@ class Observer:
     def start_probe(self) -> None:
         self._probing = True
         self._send(StartProbe())
+
+    def set_idle_check(self, idle_check: IdleCheck) -> None:
+        if idle_check is not self._idle_check:
+            self._idle_check = idle_check
+            self._send(SetIdleCheck(idle_check))
 
     def set_write_logging(self, enabled: bool, run_probe_s: float = 0.0) -> None:
         """Set whether the probe's writes get unique keys and are logged for verification, as during a run."""

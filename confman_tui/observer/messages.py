@@ -2,6 +2,7 @@
 write downtime. See `confman_tui.core.child_process.pipes` for the encoding."""
 
 from dataclasses import dataclass, field
+from enum import StrEnum
 
 import msgspec
 
@@ -61,6 +62,17 @@ class SetWriteLogging(msgspec.Struct, frozen=True, tag=True):
     """Seconds between probe writes if the run's load does not report its writes; ``--probe`` overrides this."""
 
 
+class IdleCheck(StrEnum):
+    """When the probe writes between runs, unless ``--probe`` says so."""
+
+    REGULAR = "regular"
+    AFTER_TROUBLE = "after trouble"
+
+
+class SetIdleCheck(msgspec.Struct, frozen=True, tag=True):
+    idle_check: IdleCheck
+
+
 class PollFaster(msgspec.Struct, frozen=True, tag=True):
     """Switch to fast polling, because of a current or expected problem."""
 
@@ -109,6 +121,7 @@ ToObserver = (
     StartProbe
     | StopProbe
     | SetWriteLogging
+    | SetIdleCheck
     | PollFaster
     | EndFalseAlarm
     | StartRegisters

@@ -51,6 +51,7 @@ from confman_tui.observer.member_tracker import BalancerDetector, MemberTracker,
 from confman_tui.observer.messages import (
     EndFalseAlarm,
     EndRecoveryTracking,
+    IdleCheck,
     MembersRead,
     ModeChanged,
     NodePolled,
@@ -62,6 +63,7 @@ from confman_tui.observer.messages import (
     ProbeStopped,
     RegistersStopped,
     ScrapeAll,
+    SetIdleCheck,
     SetRegistersPaused,
     SetWriteLogging,
     StartProbe,
@@ -103,6 +105,7 @@ class ObserverService:
         self._run_probe_interval_s = 0.0
         """Seconds between probe writes beside a load whose writes are not recorded, so that only the probe can show its
         write downtime; 0 at other times."""
+        self._idle_check = IdleCheck.REGULAR
         self._may_write = False
         """Whether writes besides the load's are allowed: the probe was started and is not off."""
         self._recovering_nodes: set[str] = set()
@@ -225,6 +228,9 @@ class ObserverService:
                 self._run_in_progress = enabled  # the program has the probe's writes logged during runs
                 self._probe.recording = enabled
                 self._update_intervals()
+            case SetIdleCheck(idle_check):
+                self._idle_check = idle_check
+                self._update_intervals()
             case PollFaster(reason, is_incident):
                 self._poll_faster(reason, is_incident=is_incident)
             case EndFalseAlarm():
@@ -322,6 +328,7 @@ class ObserverService:
     def _poll_faster(self, reason: str, *, is_incident: bool = False) -> None:
         if self._polling_mode.report_trouble(self._clock(), reason, is_incident=is_incident):
             self._on_polling_mode_changed()
+        self._probe.set_interval(self._probe_interval_s())
 
     def _on_late_poll(self, node: str) -> None:
         """Switch to fast polling because the node's response is overdue, unless its previous poll had failed too."""
@@ -339,10 +346,7 @@ class ObserverService:
     def _update_intervals(self) -> None:
         """Set how often to poll, probe and report, after the polling mode has changed or a run has begun or ended."""
         fast = self._polling_mode.fast
-        probe_interval_s = self._intervals.probe_interval_s(fast, self._run_in_progress)  # 0 means no probe writes
-        if self._user_probe_interval_s is None and not probe_interval_s:
-            # The probe normally rests during a run without trouble, unless the load's writes are not recorded.
-            probe_interval_s = self._run_probe_interval_s
+        probe_interval_s = self._probe_interval_s()
         # A run is "quiet" while there is no trouble and no probe, and is then disturbed as little as possible. With a
         # probe, reports can't wait as long, because its writes' acknowledgements are checked soon after they come.
         is_quiet_run = self._run_in_progress and not fast and not probe_interval_s
@@ -351,6 +355,19 @@ class ObserverService:
         self._poller.poll_simultaneously = is_quiet_run
         self._poller.set_interval(self._intervals.poll_interval_s(fast))
         self._probe.set_interval(probe_interval_s)
+
+    def _probe_interval_s(self) -> float:
+        """Return the seconds without a write after which the probe writes now; 0 for never."""
+        usual_s = self._intervals.probe_interval_s(self._polling_mode.fast, self._run_in_progress)
+        if self._user_probe_interval_s is not None:
+            return usual_s
+        if self._run_in_progress:
+            # The probe normally rests during a run without trouble, unless the load's writes are not recorded.
+            return usual_s or self._run_probe_interval_s
+        if self._idle_check is IdleCheck.REGULAR:
+            return usual_s
+        last_acked_write_start = self._probe_write_reporter.last_acknowledged_start()
+        return usual_s if self._polling_mode.needs_write(self._clock(), last_acked_write_start) else 0.0
 
     def _update_polling_mode(self, poll: Poll, view: ClusterView, *, changed: bool) -> None:
         """Start fast polling if the poll shows trouble, or end it if the trouble is over."""
@@ -365,6 +382,7 @@ class ObserverService:
             has_switched = self._polling_mode.tick(view.at, view, last_write_start, last_acked_write_start)
         if has_switched:
             self._on_polling_mode_changed()
+        self._probe.set_interval(self._probe_interval_s())
 
     # -- each poll
 

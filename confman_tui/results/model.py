@@ -352,6 +352,8 @@ class ScenarioResult(UsedParameters):
     """Of the last repeat. After a fault, only those of nodes that were restarted."""
     warmth: Warmth = Warmth.UNKNOWN
     """That of the nodes when the last repeat began to measure."""
+    audit_trail: bool | None = None
+    """Whether Confman's audit trail was on then; None if unknown."""
 
     @property
     def machine(self) -> CpuUse | None:

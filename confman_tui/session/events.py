@@ -378,6 +378,8 @@ class ConfigurationChanged(NextRuns):
     """Whether a node that is restarted has all its links again."""
     key_only_faults: tuple[FaultKind, ...] = ()
     """Those of ``faults`` that only a key may inject, after a question: ``--allow-faults`` was not given."""
+    is_idle_check_resting: bool = False
+    """Whether the probe writes between runs only after a sign of trouble, because the audit trail is on."""
 
 
 class FeatureEvent:

@@ -2,6 +2,7 @@
 
 import contextlib
 from dataclasses import replace
+from functools import partial
 
 from confman_tui.checks.reads.finding import read_promise
 from confman_tui.clients.errors import UnknownSystemError
@@ -165,6 +166,7 @@ async def _connect(session: Session, *, start_local: bool) -> ClusterConnection:
         settings, found, processes, session.engine, session.emit, session.stops, session.clock
     )
     _add_checks_between_runs(session, cluster)
+    cluster.idle_writes.on_trail_switched = partial(_announce_audit_trail, session)
     if not settings.traits.only_monitors:
         # The observer does its imports while we import Locust. It polls only afterwards, when our loop runs again.
         cluster.monitor.observer.start_process()
@@ -179,6 +181,12 @@ async def _connect(session: Session, *, start_local: bool) -> ClusterConnection:
     if not session.interactive and not settings.traits.only_monitors:
         await require_consistent_members(session)
     return cluster
+
+
+def _announce_audit_trail(session: Session) -> None:
+    if session.cluster.is_idle_check_resting:
+        session.notice("the audit trail is on, so between runs the probe writes only after a sign of trouble")
+    session.announce_configuration()
 
 
 def _add_checks_between_runs(session: Session, cluster: ClusterConnection) -> None:

@@ -219,6 +219,8 @@ class Session:
 
     def report_idle(self) -> None:
         if not self.stops.exiting.is_set():
+            if self.interactive and self.connection is not None:
+                self.connection.idle_writes.begin()
             self.report_phase(Phase.IDLE)
 
     def announce_configuration(self) -> None:
@@ -339,6 +341,7 @@ class Session:
         try:
             if self.connection is not None:
                 self.connection.incidents.injector.resume_all()
+                await self.connection.idle_writes.close()
                 if self.restart_check is not None:
                     await self.restart_check.run_at_shutdown()
                 with contextlib.suppress(StoppedError):

@@ -8,7 +8,7 @@ from contextlib import ExitStack
 import psutil
 import pytest
 
-from confman_tui.faults.local_nodes import NodeIdentifier, youngest_local_start
+from confman_tui.faults.local_nodes import NodeIdentifier, local_node_processes
 from tests.support.server_ports import server_port
 
 pytestmark = pytest.mark.linux
@@ -86,19 +86,21 @@ def url_of(port):
     return f"http://127.0.0.1:{port}"
 
 
-def test_local_nodes_have_the_start_of_the_youngest_whatever_their_program_is(start):
-    _, first_port = start("")
+def test_local_nodes_have_their_own_start_and_name_whatever_their_program_is(start):
+    first, first_port = start("")
     second, second_port = start("", first_port)
     with socket.create_connection(("127.0.0.1", first_port)) as later_client:
         later_client.recv(1)
-        assert youngest_local_start([url_of(first_port), url_of(second_port)]) == second.create_time()
+        found = local_node_processes([url_of(first_port), url_of(second_port)])
+    assert [process.started_at for process in found.values()] == [first.create_time(), second.create_time()]
+    assert len({process.name for process in found.values()}) == 2
     lone, lone_port = start("")
-    assert youngest_local_start([url_of(lone_port)]) == lone.create_time()
+    assert local_node_processes([url_of(lone_port)])[url_of(lone_port)].started_at == lone.create_time()
 
 
 def test_one_node_behind_a_tunnel_or_without_a_process_makes_a_cluster_not_local(start, tmp_path):
     _, hidden_port = start("")
     _, own_port = start("")
     _, tunnel_port = start(tmp_path / "log", hidden_port)
-    assert youngest_local_start([url_of(own_port), url_of(tunnel_port)]) is None
-    assert youngest_local_start([url_of(own_port), url_of(server_port())]) is None
+    assert local_node_processes([url_of(own_port), url_of(tunnel_port)]) == {}
+    assert local_node_processes([url_of(own_port), url_of(server_port())]) == {}

@@ -6,7 +6,9 @@ from pathlib import Path
 
 import pytest
 
+from confman_tui.core import paths
 from confman_tui.core.errors import EXIT_OK
+from confman_tui.faults.local_nodes import LocalNodeProcess
 from confman_tui.observer.scraper import CommitCounts
 from confman_tui.results.run_kind import RunKind
 from confman_tui.results.warmth import Warmth
@@ -36,7 +38,7 @@ async def cluster(simulation, monkeypatch):
     """New nodes on this machine, with a short warm-up."""
     monkeypatch.setattr(warming, "WARMING_REQUESTS", REQUESTS)
     async with NewNodes() as cluster:
-        monkeypatch.setattr(SimulatedConnection, "local_start", lambda connection, nodes: cluster.started_at)
+        monkeypatch.setattr(SimulatedConnection, "local_processes", cluster.local_processes)
         yield cluster
 
 
@@ -65,13 +67,14 @@ async def test_the_run_has_the_warm_speed_and_none_of_the_requests_or_keys(clust
     assert COLD_NOTE not in ended.stdout
 
 
-async def test_ten_users_read_from_all_nodes_and_overwrite_a_hundred_keys_whatever_the_run_does(cluster, monkeypatch):
+async def test_ten_users_read_from_all_nodes_and_write_one_request_in_ten_whatever_the_run_does(cluster, monkeypatch):
     monkeypatch.setattr(warming, "WARMING_REQUESTS", 1000)
     ended = await run_command(f"{READ} --rate 2 --reads leader --payload 20KB", cluster)
     reads = [cluster.warming["GET", node] for node in range(3)]
     assert min(reads) > 100
-    assert sum(reads) == pytest.approx(500, abs=80)
+    assert sum(reads) == pytest.approx(900, abs=40)
     assert 95 <= len(cluster.warming_keys) <= 100
+    assert cluster.warming_value_sizes == {16}
     progress = [event for event in ended.recorded.of(ProgressMade) if event.activity is Phase.WARMING]
     assert (progress[-1].done, progress[-1].total) == (1000, 1000)
     assert {event.sample.users for event in ended.recorded.of(warming.WarmingSampled)} == {10}
@@ -130,7 +133,8 @@ async def test_a_drill_gets_none_and_records_its_cold_nodes(monkeypatch):
         return CommitCounts(dict.fromkeys(connection.nodes, 1))
 
     monkeypatch.setattr(SimulatedConnection, "_commit_counts", few_commits)
-    monkeypatch.setattr(SimulatedConnection, "local_start", lambda connection, nodes: 1.0)
+    process = LocalNodeProcess("new", 1.0)
+    monkeypatch.setattr(SimulatedConnection, "local_processes", lambda connection, nodes: dict.fromkeys(nodes, process))
     async with SimulatedCluster(outage_s=0.8) as cluster:
         ended = await run_command("drill --rounds 1 --users 1 --rate 8", cluster)
     assert (warmups_in(ended.recorded), saved_warmth()) == (0, [Warmth.COLD])
@@ -189,6 +193,25 @@ async def test_a_later_command_knows_the_warm_up_or_a_minute_of_load_until_a_nod
     assert saved_warmth()[1:] == [Warmth.WARM] * 2
 
 
+@pytest.mark.parametrize(("has_state_folder", "warmups"), [(True, 0), (False, 1)])
+async def test_a_command_in_another_folder_knows_the_warm_up_from_the_state_folder(cluster, has_state_folder, warmups):
+    if not has_state_folder:
+        paths.ensure_folder(paths.state_dir())
+        paths.warmth_notes_dir().touch()
+    await run_command(f"{READ} --output-dir elsewhere", cluster)
+    assert max(cluster.commits) < 1000
+    assert (warmups_in((await run_command(READ, cluster)).recorded), saved_warmth()) == (warmups, [Warmth.WARM])
+
+
+@pytest.mark.parametrize(("later_commits", "warmups"), [(0, 1), (10, 0)])
+async def test_the_seeding_of_an_earlier_command_does_not_make_nodes_warm(cluster, later_commits, warmups):
+    cluster.commits = [993.0] * 3
+    await run_command(f"{READ} --warmup 0", cluster)
+    assert min(cluster.commits) >= 1000
+    cluster.commits = [count + later_commits for count in cluster.commits]
+    assert warmups_in((await run_command(READ, cluster)).recorded) == warmups
+
+
 async def test_the_dashboard_warms_when_a_run_is_asked_for_and_again_after_a_restart(cluster):
     async with open_session("--duration 1", cluster, interactive=True) as (session, recorded):
         assert not cluster.warming
@@ -236,7 +259,7 @@ async def test_the_writes_of_an_unfinished_warm_up_do_not_make_the_nodes_warm(
     async with open_session("--duration 1", cluster, interactive=True) as (session, recorded):
 
         async def end_late():
-            await until(lambda: sum(cluster.warming["PUT", node] for node in range(3)) >= 130)
+            await until(lambda: sum(cluster.warming["PUT", node] for node in range(3)) >= 30)
             monkeypatch.setattr(warming, "WARMING_REQUESTS", REQUESTS)
             (session.stops.warming.set if is_skipped else session.stop)()
 

@@ -138,6 +138,17 @@ async def test_the_header_shows_the_usual_polling_interval_only_if_verbose(tmp_p
         assert "polling every 50 ms" in board.text()
 
 
+async def test_a_resting_idle_check_claims_nothing_about_writes(tmp_path):
+    async with open_screen(tmp_path) as board:
+        now = board.clock.now
+        await board.emit(replace(board.app.state.config, is_idle_check_resting=True))
+        await board.emit(PhaseChanged(Phase.IDLE, now))
+        await board.emit(screen_story.acknowledgements(now - 5, 200))
+        assert "○ writes not checked" in board.text()
+        await board.emit(screen_story.acknowledgements(now, 200))
+        assert "● writes succeed (idle check)" in board.text()
+
+
 async def test_writes_are_checked_by_acknowledgements_not_by_readiness(tmp_path):
     async with open_screen(tmp_path) as board:
         assert "no write traffic" in board.text()

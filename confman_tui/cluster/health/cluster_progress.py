@@ -37,6 +37,11 @@ class ClusterProgress:
             self._start_ends_at = min(self._start_ends_at, poll.sent + DOWN_AFTER_SILENCE_S)
         self._reports[poll.node].progress.record_poll(poll, is_late=poll.sent > self._start_ends_at)
 
+    def awaits_applying(self, view: ClusterView) -> bool:
+        """Return whether a ready member has returned, and has not been seen to apply a write since."""
+        members = (self._reports[url].progress for url in view.ready if url in self._reports)
+        return any(member.awaits_applying(view.leader_since or -inf, view.at) for member in members)
+
     def leading_reports(self, view: ClusterView, responding: Sequence[EndpointReports]) -> EndpointReports:
         """Return the leader's reports or, if it is not polled, those of the member that is furthest ahead."""
         if view.leader in view.ready:

@@ -26,6 +26,8 @@ STALLED_S: Final = 4.0
 CATCH_UP_S: Final = 30.0
 FIRST_ENTRIES_S: Final = 10.0
 """A counter's growth so soon after a return proves nothing: a node that will be stuck also replays its own log."""
+_DECIDED_WITHIN_S: Final = 2 * CATCH_UP_S
+"""If writes for this long show neither that a member applies them nor that it is stalled, further ones won't."""
 
 
 class Progress(Enum):
@@ -123,6 +125,13 @@ class LogProgress:
         self._unchanged_since = at
         self.behind_since = inf
         self._is_stalled = False
+
+    def awaits_applying(self, leader_since: float, now: float) -> bool:
+        """Return whether the member has returned, and writes are needed to see whether it applies them. A stalled
+        member needs none: it has entries to apply already."""
+        if self._returned_at is None or self._is_stalled:
+            return False
+        return now - max(self._returned_at, leader_since) < _DECIDED_WITHIN_S
 
     def assess(self, leader: LeadersLog, now: float) -> Progress:
         """Return the member's progress as of its latest reading."""

@@ -21,18 +21,21 @@ from confman_tui.faults.external_nodes import ExternalNodes
 from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.injector import FaultInjector
 from confman_tui.faults.lifecycle import FaultTimeLimits
-from confman_tui.faults.local_nodes import youngest_local_start
+from confman_tui.faults.local_nodes import LocalNodeProcess, local_node_processes
 from confman_tui.findings.finding import Finding
 from confman_tui.load.engine import Engine
 from confman_tui.observer.scraper import CommitCounts, commit_counts
+from confman_tui.session.cluster_access.audit_trail import AuditTrail
 from confman_tui.session.cluster_access.connect_errors import LeaderNotListedError, LeaderNotSeenError, why_no_leader
 from confman_tui.session.cluster_access.connection_limit import ConnectionLimit
 from confman_tui.session.cluster_access.dataset import Dataset
 from confman_tui.session.cluster_access.existing_data import ExistingData
 from confman_tui.session.cluster_access.identify import IdentifiedCluster, nodes_of
+from confman_tui.session.cluster_access.idle_writes import IdleWrites
 from confman_tui.session.cluster_access.leftovers import Leftovers
 from confman_tui.session.cluster_access.monitored_cluster import FIRST_POLLS_TIMEOUT_S, MonitoredCluster
 from confman_tui.session.cluster_access.node_warmth import NodeWarmth
+from confman_tui.session.cluster_access.warmth_notes import WarmthNotes
 from confman_tui.session.events import ConfigurationChanged, Level, NoticeGiven, Phase, PhaseChanged, ProgressMade, Sink
 from confman_tui.session.monitors.cpu_monitor import CpuMeter, GeneratorMonitor
 from confman_tui.session.monitors.incidents import IncidentTracker
@@ -131,6 +134,7 @@ class ClusterConnection(MonitoredCluster):
         self.node_reader.on_errors = self.incidents.on_logged_errors
         self.generator_monitor.on_node_pids = self._own_nodes.record_pids
         self.read_check = ReadCheck(settings, self.monitor, lambda: self.incidents.faults, emit, clock)
+        self.audit_trail = self._unasked_audit_trail()
         self.dataset = (ExistingData if settings.read_only else Dataset)(
             settings,
             self.data_client,
@@ -139,12 +143,31 @@ class ClusterConnection(MonitoredCluster):
             stops,
             clock,
             last_absent_at=lambda: self.incidents.restarts.detector.last_absent_at,
+            audit_trail=self.audit_trail,
             is_users_cluster=local_cluster is None,
         )
         self.leftovers = Leftovers(self.dataset, self.data_client, self.monitor, emit, stops.activity)
+        self.idle_writes = IdleWrites(self.audit_trail, self.dataset.claim, self.monitor)
+        notes = WarmthNotes(paths.warmth_notes_dir()) if local_cluster is None else None  # ours end with the program
         self.warmth = NodeWarmth(
-            self._commit_counts, lambda: self.nodes_started_at, self.local_start, settings.output_dir, clock
+            self._commit_counts, lambda: self.nodes_started_at, self.local_processes, notes, settings.output_dir, clock
         )
+
+    def _unasked_audit_trail(self) -> AuditTrail:
+        def latest_start() -> float:
+            # Nodes that were all away may be new, even if nothing shows it.
+            return max(self.nodes_started_at or 0.0, self.incidents.restarts.detector.last_absent_at or 0.0)
+
+        may_ask = self.system is CONFMAN and not (self._settings.read_only or self.is_imitation)
+        trail = AuditTrail(self.client, self.monitor.write_endpoint, latest_start, self._clock, may_ask=may_ask)
+        if self.is_imitation:
+            trail.is_on = False  # it has none
+        return trail
+
+    @property
+    def is_idle_check_resting(self) -> bool:
+        """Whether the probe writes between runs only after a sign of trouble."""
+        return self.idle_writes.are_resting and self._settings.probe_s is None
 
     def _remember_written_keys(self, written: WrittenKeys) -> None:
         """Note each key that is written, for a system that is read back and cleaned up key by key."""
@@ -177,9 +200,9 @@ class ClusterConnection(MonitoredCluster):
             nodes, self._clock, self._tls, self.system.metrics, self.system.headers(self.api_key)
         )
 
-    def local_start(self, nodes: Collection[str]) -> float | None:
-        """Return when the youngest of these nodes started; None unless all are processes on this machine. Blocks."""
-        return youngest_local_start(nodes) if self.has_real_ports else None
+    def local_processes(self, nodes: Collection[str]) -> dict[str, LocalNodeProcess]:
+        """Return the process of each of these nodes; empty unless all are on this machine. Blocks."""
+        return local_node_processes(nodes) if self.has_real_ports else {}
 
     def use_settings(self, settings: Settings) -> None:
         """Take over the parameters that the user has changed for the next runs."""
@@ -233,6 +256,7 @@ class ClusterConnection(MonitoredCluster):
     def on_view(self, view: ClusterView) -> None:
         """React to a new view of the cluster: redirect the load, and check the quota."""
         self._pause_probe_while_full()
+        self.idle_writes.on_view(view)
         # With --routing, the users also try nodes that are down. But a guessed endpoint may be anything.
         unknown = {node.node for node in view.nodes if node.last_answer is None} & set(self.found.guesses.unverified)
         nodes = tuple(node for node in self._nodes_in_assignment_order if node not in unknown)
@@ -382,6 +406,7 @@ class ClusterConnection(MonitoredCluster):
             insecure=self.insecure,
             system=self.found.title,
             unsupported=unsupported_scenarios(self.system),
+            is_idle_check_resting=self.is_idle_check_resting,
         )
 
     async def close(self, report: Callable[[Finding], None]) -> None:
@@ -400,6 +425,7 @@ class ClusterConnection(MonitoredCluster):
             await self.node_monitor.stop()
             if not self.node_monitor.has_finding_on_disk and (full_disk := self.node_monitor.disk_finding()):
                 report(full_disk)
+        await self.idle_writes.close()
         await self.generator_monitor.stop()
         await self._own_nodes.stop()
         self.dataset.claim.close()

@@ -14,6 +14,7 @@ from confman_tui.core.clock import Clock
 from confman_tui.core.errors import EXIT_SAVE_FAILED, ClusterError, ResultsError
 from confman_tui.core.tiers import PROBE_NAMESPACE, SHARED_NAMESPACES, TIERS, namespaces_of, workload_namespaces
 from confman_tui.history.operation import Operation
+from confman_tui.session.cluster_access.audit_trail import AuditTrail
 from confman_tui.session.cluster_access.permanent_space import PermanentSpace
 from confman_tui.session.cluster_access.quota import StorageQuota
 from confman_tui.session.cluster_access.tier_claim import TierClaim
@@ -46,6 +47,7 @@ class Dataset:
         clock: Clock,
         *,
         last_absent_at: Callable[[], float | None],
+        audit_trail: AuditTrail,
         is_users_cluster: bool,
     ) -> None:
         """``last_absent_at`` returns when all nodes were last away without a fault of ours."""
@@ -80,7 +82,10 @@ class Dataset:
         self._key_space: KeySpace | None = None
         self.claim = TierClaim(client, monitor, emit, clock, last_absent_at)
         self.quota = StorageQuota(client, monitor, self.notice, settings)
-        self.permanent_space = PermanentSpace(client.system.facts, self.notice, matters=is_users_cluster)
+        self._audit_trail = audit_trail
+        self.permanent_space = PermanentSpace(
+            client.system.facts, self.notice, lambda: bool(audit_trail.is_on), matters=is_users_cluster
+        )
         self.registry_files: tuple[str, ...] = ()
         """The path of the JSON file that lists the seeded keys; empty until it is written."""
         self._before_removing: Callable[[], Awaitable[None]] | None = None
@@ -133,6 +138,19 @@ class Dataset:
     async def claim_tier(self) -> None:
         await self.claim.acquire_first(self.tier.name, self.settings)
         self.dirty = True
+
+    async def resume_claim(self, *, waits: bool) -> None:
+        """Renew a claim that has rested, or claim the tier again. Raises LeaseHeldError, and gives the tier up, if
+        another program has it now. ``waits``: whether to see if that program's claim expires."""
+        try:
+            if await self.claim.resume(waits=waits):
+                self.note_missing_keys(was_emptied=False)
+        except LeaseHeldError:
+            await self.claim.release()
+            self.give_up_tier()
+            self.has_keys_of_runs = True
+            await self._monitor.observer.stop_probe()
+            raise
 
     def known_keys(self) -> list[Operation]:
         """Return the claim, a sample of the seeded keys and the latest keys of runs, each as a `Kind.SEED`."""
@@ -222,12 +240,14 @@ class Dataset:
         stop = stop or self._stop
         await self.quota.check_seeding("restoring the seeded keys", len(self.keys), self.seeded_value_bytes)
         await self._prepare_removal()
+        count_changes = partial(self._count_changes, self.run_writes.value_bytes)
         self.run_writes.clear()
         try:
             await self.remove_workload_keys(stop)
             progress = ProgressReporter(Phase.CLEANING, self._emit, self._clock)
+            size = self.seeded_value_bytes
             await seeding.reset_to_seeded(
-                self._client, self._leader, self.namespaces, self.keys, self.seeded_value_bytes, progress, stop
+                self._client, self._leader, self.namespaces, self.keys, size, progress, stop, count_changes
             )
             self.written_until = self._clock()
             self.has_lost_seeds = False
@@ -241,11 +261,19 @@ class Dataset:
     async def remove_keys_of_runs(self) -> None:
         """Delete what runs have written, key by key. Slower than `reset`, but no seeded key is written again."""
         await self._prepare_removal()
+        count_deleted = partial(self._count_changes, self.run_writes.value_bytes, written=0, deleted=1)
         self.run_writes.clear()
         seeded = {key for _, key in self.keys}
         for namespace in self.namespaces:
-            await removal.remove_keys(self._client, self._leader, namespace, lambda key: key not in seeded, self._stop)
+            await removal.remove_keys(
+                self._client, self._leader, namespace, lambda key: key not in seeded, self._stop, count_deleted
+            )
         self.has_keys_of_runs = self._stop.is_set()
+
+    def _count_changes(self, run_value_bytes: int, written: int, deleted: int) -> None:
+        """Count the space for seeded keys that were ``written`` again, and for keys of runs that were ``deleted``."""
+        self.permanent_space.add_repeated(written, self.seeded_value_bytes)
+        self.permanent_space.add_repeated(deleted, run_value_bytes)
 
     async def reseed(self, payload_bytes: int) -> None:
         """Remove all data and seed values of this size. Cheaper than `reset` for large values, as nothing is read."""
@@ -367,8 +395,9 @@ class Dataset:
 
     async def clean(self) -> None:
         """Remove all of this program's data: the tier's keys, the write probe's keys, and the tier's reservation."""
+        namespaces = (*self.namespaces, *SHARED_NAMESPACES, *self._audit_trail.undeleted_namespaces)
         try:
-            await self._remove_seeded_and_workload_data((*self.namespaces, *SHARED_NAMESPACES), asyncio.Event())
+            await self._remove_seeded_and_workload_data(namespaces, asyncio.Event())
         except LeaseHeldError:
             self.notice(f"nothing is removed, because another program uses tier {self.tier.name} now", Level.WARNING)
             await self.claim.release()

@@ -94,6 +94,17 @@ class TierClaim:
             return []
         return await self._lease.removals_since(since)
 
+    def rest(self) -> None:
+        if self._lease is not None:
+            self._lease.rest()
+
+    async def resume(self, *, waits: bool) -> bool:
+        """See `TierLease.resume`. ``waits``: whether to see if another program's claim expires."""
+        if self._lease is None or not await self._lease.resume(self._notice if waits else None):
+            return False
+        self._notice(f"our claim on tier {self._tier} went while nothing ran, and its keys may have too", Level.WARNING)
+        return True
+
     async def require_not_taken(self) -> None:
         if self._lease is not None:
             await self._lease.require_not_taken()

@@ -1,15 +1,23 @@
 """Applies changes requested by the user to settings, the current run's load, the tier (data set size) and the data."""
 
+import contextlib
 from dataclasses import replace
 
 from confman_tui.core.errors import UsageError
 from confman_tui.session.events import Level, Phase
 from confman_tui.session.running.preflight import check_added_users
-from confman_tui.session.running.seeding import check_volume, require_consistent_members, reset_to_seeded, seed
+from confman_tui.session.running.seeding import (
+    check_volume,
+    require_consistent_members,
+    reset_to_seeded,
+    seed,
+    take_data_back,
+)
 from confman_tui.session.session import Session
 from confman_tui.settings.options.run_parameters import NextRuns
 from confman_tui.settings.scenarios import ReadRouting, Routing
 from confman_tui.settings.values import MAX_RATE, MAX_USERS, MIN_RATE
+from confman_tui.workloads.data.lease import LeaseHeldError
 
 
 def configure(session: Session, chosen: NextRuns) -> None:
@@ -70,8 +78,12 @@ async def choose_tier(session: Session, tier: str) -> None:
     """Remove the current tier's data and seed the given tier. Raises ClusterError or UnconfirmedVolumeError."""
     check_volume(session, tier=tier, payload_steps=())
     session.stops.begin_activity()
-    await session.check_after_restart()
     dataset = session.cluster.dataset
+    if tier == dataset.tier.name:
+        await take_data_back(session)
+    else:
+        with contextlib.suppress(LeaseHeldError):  # the old tier is then the other program's to remove
+            await take_data_back(session, waits=False)
     if tier != dataset.tier.name or not dataset.seeded:
         if dataset.claim.is_held:
             await require_consistent_members(session)
@@ -87,7 +99,7 @@ async def choose_tier(session: Session, tier: str) -> None:
 async def reset_data(session: Session) -> None:
     """Remove what runs have written, back to the seeded state. Raises ClusterError if writes fail."""
     session.stops.begin_activity()
-    await session.check_after_restart()
+    await take_data_back(session)
     dataset = session.cluster.dataset
     if not (dataset.claim.is_held or session.settings.read_only):
         session.notice("nothing has been written yet")

@@ -23,7 +23,7 @@ from confman_tui.session.running.load_source import load_source_of
 from confman_tui.session.running.planning import connections_beside_load, has_known_writes, max_writes, planned_writes
 from confman_tui.session.running.runs import schedule_of
 from confman_tui.session.running.schedule.targets import peer_of_step, target_nodes_of_step
-from confman_tui.session.running.seeding import require_consistent_members
+from confman_tui.session.running.seeding import require_consistent_members, take_data_back
 from confman_tui.session.saving.scenario_run import ScenarioRun
 from confman_tui.session.session import Session
 from confman_tui.settings import volume
@@ -61,7 +61,7 @@ async def preflight(
     """
     settings = session.settings
     cluster = session.cluster
-    await session.check_after_restart()
+    await take_data_back(session)
     await require_consistent_members(session)
     warnings: dict[str, None] = {}
     schedules: list[Schedule] = []
@@ -90,7 +90,7 @@ async def preflight(
         }
         for size, cas in sorted(sizes):
             await check_value_size(cluster.client, cluster.monitor.view.write_endpoint, size, cas=cas)
-        _check_permanent_space(session, [replace(heaviest, duration_s=None)] if heaviest else plans, extra_keys)
+        await _check_permanent_space(session, [replace(heaviest, duration_s=None)] if heaviest else plans, extra_keys)
     warnings[await expiry_warning(cluster, plans)] = None
     for warning in filter(None, warnings):
         session.notice(warning, Level.WARNING)
@@ -103,7 +103,7 @@ def check_added_users(session: Session, run: ScenarioRun, users: int) -> None:
     latest_faults = {fault.node: fault.kind for fault in session.cluster.incidents.faults}
     faults = [*latest_faults.values(), *(step.kind for step in run.faults.schedule)]
     warning = _check_connections(session, plan, faults)
-    if permanent_bytes := _permanent_bytes_of_writes(session, plan):
+    if permanent_bytes := _permanent_bytes_of_writes(session, plan, with_trail=False):
         try:
             volume.check(session.settings, session.confirmed_bytes, permanent_bytes)
         except volume.UnconfirmedVolumeError as error:
@@ -223,35 +223,46 @@ async def _check_quota(session: Session, plans: Sequence[RunPlan], *, is_search:
         quota.check_load(space, name, seeding + runs, is_bounded=is_bounded, can_ask=session.interactive)
 
 
-def _permanent_bytes_of_writes(session: Session, plan: RunPlan) -> int:
+def _permanent_bytes_of_writes(session: Session, plan: RunPlan, *, with_trail: bool) -> int:
     writes = max_writes(plan, 60 * _OPEN_ENDED_RUN_MINUTES)
-    return session.cluster.dataset.permanent_space.bytes_of_writes(plan, writes)
+    return session.cluster.dataset.permanent_space.bytes_of_writes(plan, writes, with_trail=with_trail)
 
 
-def _check_permanent_space(session: Session, plans: Sequence[RunPlan], extra_keys: int) -> None:
-    """Warn of the disk space that no cleanup frees. Raises UnconfirmedVolumeError if it is too much.
-
-    Confman keeps values of 64 KiB and more as blobs, which stay on its disks after their keys are deleted. Both the
-    seeded values and the runs' writes count. With several payload sizes, a scenario that reads has the whole tier
-    seeded again for each size. A run without a duration or a count has no known total, so it is estimated for
-    `_OPEN_ENDED_RUN_MINUTES`.
-    """
+def _permanent_bytes(
+    session: Session, plans: Sequence[RunPlan], extra_keys: int, *, with_trail: bool
+) -> tuple[int, int]:
+    """Return what stays of (the values that are seeded besides the tier's, the runs' writes). With several payload
+    sizes, a scenario that reads has the whole tier seeded again for each size."""
     dataset = session.cluster.dataset
     space = dataset.permanent_space
-    tier_keys = dataset.tier.key_count
-    usual = {dataset.default_value_bytes: 1.0}
-    seeded = space.bytes_of_values(extra_keys, usual)
+    seeded = space.bytes_of_values(extra_keys, {dataset.default_value_bytes: 1.0}, with_trail=with_trail)
     written = 0
     for plan in plans:
         reseeds = bool(session.settings.payload_steps) and plan.write_share < 1
-        keys = plan.workload.seeded_key_count + (tier_keys if reseeds else 0)
-        seeded += space.bytes_of_values(keys, plan.workload.size_weights(plan.payload_bytes))
-        written += _permanent_bytes_of_writes(session, plan)
-    if seeded + written:
-        volume.check(session.settings, session.confirmed_bytes, seeded + written)
+        keys = plan.workload.seeded_key_count + (dataset.tier.key_count if reseeds else 0)
+        seeded += space.bytes_of_values(keys, plan.workload.size_weights(plan.payload_bytes), with_trail=with_trail)
+        written += _permanent_bytes_of_writes(session, plan, with_trail=with_trail)
+    return seeded, written
+
+
+async def _check_permanent_space(session: Session, plans: Sequence[RunPlan], extra_keys: int) -> None:
+    """Warn of the disk space that no cleanup frees. Raises UnconfirmedVolumeError if large values take too much.
+
+    Confman keeps values of 64 KiB and more as blobs, which stay on its disks after their keys are deleted. Its audit
+    trail keeps values of any size. It takes a write to learn whether that is on, so the refusal can't depend on it. A
+    run without a duration or a count has no known total, so it is estimated for `_OPEN_ENDED_RUN_MINUTES`.
+    """
+    if large_bytes := sum(_permanent_bytes(session, plans, extra_keys, with_trail=False)):
+        volume.check(session.settings, session.confirmed_bytes, large_bytes)
+    await session.cluster.audit_trail.find_out(session.stops.activity)
+    dataset = session.cluster.dataset
+    space = dataset.permanent_space
+    seeded, written = _permanent_bytes(session, plans, extra_keys, with_trail=True)
+    if not dataset.seeded:
+        seeded += space.bytes_of_values(dataset.tier.key_count, {dataset.default_value_bytes: 1.0})
     open_ended = written and any(plan.duration_s is None and plan.count is None for plan in plans)
     space.warn(
-        seeded + written + (0 if dataset.seeded else space.bytes_of_values(tier_keys, usual)),
+        seeded + written,
         f" for every {_OPEN_ENDED_RUN_MINUTES} minutes of load" if open_ended else "",
         avoidable=bool(written) and session.settings.payload_kind != PayloadKind.SAME,
     )

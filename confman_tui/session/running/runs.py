@@ -190,6 +190,7 @@ async def new_run(
     plan = await source.prepare(session, plan, is_step=step is not None)
     if schedule:
         await cluster.incidents.fault_tracker.start_guard()
+    await cluster.audit_trail.find_out(session.stops.activity)  # again if a node was restarted
     await cluster.generator_monitor.prepare_run()
     warmth = await warmth_for_run(session, plan)
     entries_before = await cluster.count_keys(plan.workload) or 0  # None after a stop: the run will not begin

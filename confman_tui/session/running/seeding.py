@@ -6,6 +6,7 @@ reserves its tier on the cluster before it writes, so that no other benchmark us
 With ``--read-only``, nothing is reserved or written: "seeding" then lists the keys that the user's namespaces have.
 """
 
+import contextlib
 from dataclasses import replace
 from typing import Any
 
@@ -33,12 +34,25 @@ def _check_volume_of_current_payload(session: Session) -> None:
     check_volume(session, payload_steps=())
 
 
+async def take_data_back(session: Session, *, waits: bool = True) -> None:
+    """Begin an activity that writes: find out what became of our keys and our claim while the dashboard was idle.
+
+    After a restart, lost keys are looked for first, because new writes would hide the loss. Raises LeaseHeldError if
+    another program has the tier by now; ``waits`` is whether to see if its claim expires.
+    """
+    cluster = session.cluster
+    await cluster.idle_writes.end()
+    await session.check_after_restart()
+    if not session.stopping():
+        with contextlib.suppress(StoppedError):
+            await unless_stopped(cluster.dataset.resume_claim(waits=waits), session.stops.activity)
+
+
 async def seed(session: Session) -> None:
     """Write the data set's keys or, if read-only, list them. After a stop, the data set counts as unseeded. May raise
     UnconfirmedVolumeError."""
     _check_volume_of_current_payload(session)
-    # If the cluster has restarted, look for lost keys first, because new writes would hide the loss.
-    await session.check_after_restart()
+    await take_data_back(session)
     await require_consistent_members(session)
     dataset = session.cluster.dataset
     if session.settings.read_only:
@@ -59,7 +73,7 @@ async def seed(session: Session) -> None:
 
 async def seed_if_needed(session: Session) -> None:
     """Seed the data if it is missing. Run all safety checks first: this is the first write to a user's cluster."""
-    await session.check_after_restart()  # if a restart of the cluster has lost keys, the data counts as unseeded
+    await take_data_back(session)  # if keys or the claim are gone, the data counts as unseeded
     if not session.cluster.dataset.seeded and not session.stops.exiting.is_set():
         await seed(session)
 
@@ -124,7 +138,7 @@ async def reset_to_seeded(session: Session) -> None:
 
 
 async def begin_writing(session: Session) -> bool:
-    """Reserve the tier and start the write probe, if not yet done. Return False if stopped."""
+    """Reserve the tier, start the write probe and test the audit trail, if not yet done. Return False if stopped."""
     dataset = session.cluster.dataset
     if not (dataset.claim.is_held or session.settings.read_only):
         try:
@@ -132,6 +146,7 @@ async def begin_writing(session: Session) -> bool:
         except StoppedError:
             return False
         session.cluster.monitor.observer.start_probe()
+    await session.cluster.audit_trail.find_out(session.stops.activity)
     return True
 
 

@@ -1,7 +1,8 @@
 """Warms Confman's new nodes before a measured run, unless the user has chosen a ``--warmup``.
 
 The amount is fixed, since the nodes' rate has a false plateau. On real nodes it takes about 40 s, after which the first
-suite was within 16 % of the second. The requests go to keys of their own, and are in no run and no history.
+suite was within 16 % of the second. The requests go to keys of their own, and are in no run and no history. Few are
+writes, and their values are small, because Confman's audit trail would keep them, and slow down every later snapshot.
 """
 
 import asyncio
@@ -11,7 +12,6 @@ from dataclasses import replace
 from confman_tui.clients.leader_requests import StoppedError, unless_stopped
 from confman_tui.clients.tls import TlsOptions
 from confman_tui.core.event_loop import threadsafe
-from confman_tui.core.sizes import KB
 from confman_tui.measurement.outcome import RunOutcome
 from confman_tui.measurement.plan import RunPlan
 from confman_tui.measurement.sample import SecondSample
@@ -19,13 +19,13 @@ from confman_tui.results.warmth import WARMING_REQUESTS, Warmth
 from confman_tui.session.events import Level, Phase, ProgressMade, RequestsCounted, WarmingSampled
 from confman_tui.session.session import STOP_ON_QUIT_WITHIN_S, Session
 from confman_tui.settings.scenarios import Target
-from confman_tui.settings.workload import OperationKind, Workload
+from confman_tui.settings.workload import MIN_UNIQUE_VALUE_BYTES, OperationKind, Workload
 from confman_tui.systems.launch import LaunchKind
 
 MAX_WARMING_S = 90.0
 _USERS = 10
-_WORKLOAD = Workload({OperationKind.GET: 1.0, OperationKind.OVERWRITE: 1.0}, keys=100, prefers_grpc=False)
-_VALUE_BYTES = KB
+_WORKLOAD = Workload({OperationKind.GET: 9.0, OperationKind.OVERWRITE: 1.0}, keys=100, prefers_grpc=False)
+_VALUE_BYTES = MIN_UNIQUE_VALUE_BYTES
 _MAX_FAILED_SHARE = 0.1
 """With more failed requests, the nodes don't count as warmed."""
 _GIVE_UP_AFTER_S = 15.0

@@ -178,6 +178,7 @@ def _with_facts_of_cluster(run: ScenarioRun, result: ScenarioResult) -> Scenario
         node_resources=run.nodes.resources(outcome, monitor.membership.endpoints_without_proxies),
         fsync=cluster.fsync,
         warmth=run.warmth,
+        audit_trail=cluster.audit_trail.is_on,
         protocol=protocol,
         remarks=cluster.system.facts.remarks_on(bytes_per_write, protocol),
         node_names=display_names(monitor.nodes, monitor.health.current),

@@ -344,6 +344,7 @@ def manifest_for(
             server_version=cluster.found.version,
             consistency=settings.consistency or next(iter(cluster.system.facts.consistencies), ""),
         ),
+        audit_trail=cluster.audit_trail.is_on,
         writer_pid=environment.pid,
         writer_started=environment.started,
         writer_identity=environment.identity,

@@ -117,6 +117,7 @@ def scenario_document(result: ScenarioResult) -> dict[str, Any]:
         **to_json(copied_fields(result, "stall_period_s", "stuck_nodes", "logged_errors")),
         "read_role": result.read_role,
         "warmth": result.warmth,
+        "audit_trail": result.audit_trail,
         "node_resources": to_json(result.node_resources),
         "thresholds": to_json(result.thresholds),
         **verdict_and_findings_document(result),

@@ -224,6 +224,23 @@ def entry_path(namespace: str, key: str) -> str:
     return f"{namespace_path(namespace)}/config/{quote(key, safe='')}"
 
 
+def latest_audit_event_request(namespace: str) -> HttpRequest:
+    return HttpRequest("GET", f"{namespace_path(namespace)}/audit?limit=1")
+
+
+def shows_audit_event(code: int, body: bytes, namespace: str) -> bool | None:
+    """Return whether the response lists an event of this namespace; None unless it is a list of its events."""
+    try:
+        events = parse_json(body) if code == 200 else None
+    except ValueError:
+        return None
+    if not isinstance(events, list):
+        return None
+    if not all(isinstance(event, dict) and event.get("namespace") == namespace for event in events):
+        return None
+    return bool(events)
+
+
 class _ConfmanWriter:
     method = "PUT"
     headers: Mapping[str, str] = JSON_HEADERS

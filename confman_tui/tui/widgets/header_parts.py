@@ -102,13 +102,19 @@ def writes_badge(frame: Frame, theme: ThemeStyles) -> Part:
         if sample is not None and not REFUSAL_CAUSES.isdisjoint(sample.failed):
             return _badge("▲ requests throttled or denied", theme.warn, theme, short="▲ refused")
         # nothing writes, and a probe would take capacity from the run's reads
-        return _reads_badge(sample, theme) or _badge("○ no write traffic", theme.dim, theme)
+        return _reads_badge(sample, theme) or _no_writes_badge(state, theme)
     if state.view is not None and state.view.leader is None and now - state.last_ack > _MAX_ACK_AGE_WITHOUT_LEADER_S:
         # too short yet to count as write downtime
         return _badge("▲ writes wait for a leader", theme.warn, theme, short="▲ writes wait")
     if state.running_scenario is None and state.phase is not Phase.WARMING:
         return _badge("● writes succeed (idle check)", theme.good, theme, short="● writes succeed")
     return _badge("● writes succeed", theme.good, theme)
+
+
+def _no_writes_badge(state: UiState, theme: ThemeStyles) -> Part:
+    if state.phase is Phase.IDLE and state.config is not None and state.config.is_idle_check_resting:
+        return _badge("○ writes not checked (audit trail)", theme.dim, theme, short="○ writes not checked")
+    return _badge("○ no write traffic", theme.dim, theme)
 
 
 def _restart_badge(frame: Frame, theme: ThemeStyles) -> Part | None:

@@ -5,7 +5,10 @@ one per program, so that of two that start at the same moment at least the later
 second entry, so that they never hide a removal of the claim.
 
 A read that misses the claim may only be stale. The tier is then claimed again under a new key, and the missed key is
-left as it is, so that the run's read-back can decide whether it was lost."""
+left as it is, so that the run's read-back can decide whether it was lost.
+
+A lease may *rest*: it keeps the file lock, but writes no renewals. A program on another machine then takes the claim
+for that of a killed one, and may remove it. Such a claim has *lapsed*, which is no fault of the cluster."""
 
 import asyncio
 import contextlib
@@ -63,11 +66,13 @@ class ClaimRemoval:
     """Whether the store said that it deleted the claim by its own setting."""
     write: Operation | None = None
     """The acknowledged write of the claim that was missed."""
+    has_lapsed: bool = False
+    """Whether it went while it was not renewed."""
 
     @property
     def is_explained(self) -> bool:
         """Whether there is evidence of who removed the claim. Otherwise it was lost, or the read was stale."""
-        return self.taken_by is not None or self.is_marked or self.has_expired
+        return self.taken_by is not None or self.is_marked or self.has_expired or self.has_lapsed
 
 
 def _new_claim_key() -> str:
@@ -117,7 +122,7 @@ class _FileLock:
 
 
 class TierLease:
-    """This program's claim to one tier of one cluster, which is renewed until it is released."""
+    """This program's claim to one tier of one cluster, which is renewed until it is released, unless it rests."""
 
     def __init__(
         self, client: ClusterClient, leader_of: LeaderGetter, tier: str, owner: TierOwner, lock: _FileLock, clock: Clock
@@ -141,6 +146,8 @@ class TierLease:
         self._latest_renewals: deque[Entry] = deque(maxlen=_MAX_KEPT_RENEWALS)
         self._seen_at = self._clock()
         self._taken_by: TierOwner | None = None
+        self._is_resting = False
+        self._has_lapsed = False
         self._busy = asyncio.Lock()
         self._renewing: asyncio.Task[None] | None = None
 
@@ -169,7 +176,7 @@ class TierLease:
         lease._renewing = start_task(lease._renew_regularly())
         return lease
 
-    async def _claim(self, requests: LeaderRequests, say: Callable[[str], None]) -> None:
+    async def _claim(self, requests: LeaderRequests, say: Callable[[str], None] | None) -> None:
         client = self._client
         if client.system.facts.ignores_case:
             paths = [one.path for one in await requests.run_on_leader(client.list_namespaces)]
@@ -199,6 +206,7 @@ class TierLease:
         start = self._clock()
         await requests.run_on_leader(client.put_entry, space, self._key, text)
         self._seen_at = self._clock()
+        self._has_lapsed = False
         leader = self._leader_of() or ""
         self.claim_write = Operation(
             Kind.PUT, space, self._key, value_digest(text), start, self._seen_at, leader, WriteOutcome.ACKNOWLEDGED
@@ -229,8 +237,31 @@ class TierLease:
 
     async def _renew(self, requests: LeaderRequests) -> None:
         async with self._busy:
-            if await self._look_for_claim(requests):
+            if self._is_resting:
+                if not (await self._is_claim_present(requests) or self.is_read_back_due()):
+                    self._has_lapsed = True
+            elif await self._look_for_claim(requests):
                 await self._write_renewal(requests)
+
+    def rest(self) -> None:
+        self._is_resting = True
+
+    async def resume(self, say: Callable[[str], None] | None = None) -> bool:
+        """End a rest, and return whether the tier had to be claimed again. Raises LeaseHeldError if another program has
+        claimed it meanwhile. With ``say``, wait to see whether that claim expires."""
+        if not self._is_resting:
+            return False
+        requests = LeaderRequests(self._leader_of)
+        async with self._busy:
+            if await self._is_claim_present(requests):
+                await self._write_renewal(requests)
+            # Read again, because another program may have stopped waiting for a renewal just before this one.
+            has_lapsed = not await self._is_claim_present(requests)
+            if has_lapsed:
+                self.removals.append(ClaimRemoval(self._seen_at, self._clock(), None, has_lapsed=True))
+                await self._claim(requests, say)
+            self._is_resting = False
+        return has_lapsed
 
     async def renew_now(self, say: Callable[[str], None]) -> Sequence[Entry]:
         """Write the renewal, even if the claim is missing. Return a live view of the latest renewals from this one on.
@@ -251,7 +282,9 @@ class TierLease:
                 await self._claim(requests, say)
 
     async def was_removed(self) -> bool:
-        """Return whether ``clean --force`` or the store itself says that it has removed the claim."""
+        """Return whether ``clean --force`` or the store itself says that it has removed the claim, or it has lapsed."""
+        if self._has_lapsed:
+            return True
         requests = LeaderRequests(self._leader_of)
         was_cleaned = await is_marked(self._client, requests, self._tier, self._owner)
         return was_cleaned or await requests.run_on_leader(self._client.has_expired, self.namespace, self._key)
@@ -268,6 +301,7 @@ class TierLease:
             return False
         self._seen_at = asked_at
         self._is_missed = False
+        self._has_lapsed = False
         self._taken_by = None
         return True
 
@@ -332,6 +366,7 @@ class TierLease:
 
     async def require_not_taken(self) -> None:
         """Raise LeaseHeldError if another program has the tier now, so that its keys are no longer ours to change."""
+        await self.resume()
         if self._taken_by is not None or self._clock() - self._seen_at > 2 * claims.RENEW_EVERY_S:
             await self.check()
         if self._taken_by is not None:

@@ -219,12 +219,13 @@ async def remove_keys(
     namespace: str,
     to_delete: Callable[[str], bool],
     stop: asyncio.Event,
+    on_deleted: Callable[[], None] = lambda: None,
 ) -> None:
     """Delete a namespace's keys for which ``to_delete`` is true, until ``stop`` is set. Raises ClusterError, or
     ValueError if the namespace is not the benchmark's."""
     require_own_namespaces(namespace)
     with contextlib.suppress(StoppedError):
-        await delete_keys(client, LeaderRequests(leader_of, stop), namespace, to_delete)
+        await delete_keys(client, LeaderRequests(leader_of, stop), namespace, to_delete, on_deleted)
 
 
 async def delete_keys(

@@ -155,12 +155,14 @@ async def reset_to_seeded(
     value_bytes: int,
     progress: ProgressCallback,
     stop: asyncio.Event,
+    on_changed: Callable[[int, int], None] = lambda written, deleted: None,
 ) -> None:
     """Restore the seeded state of these namespaces, so that each scenario finds the same data. The cheaper way is used:
     deleting the extra keys, or deleting the namespace and seeding it again. Values are computed from their keys,
     because Confman's lists omit large ones. After ``stop`` is set, the current namespace gets a short time to finish,
     so that it does not lack keys. Raises ValueError for a namespace that is not ours, and ClusterError if writes fail,
-    other writes keep coming, or a stop interrupted a namespace."""
+    other writes keep coming, or a stop interrupted a namespace. ``on_changed`` gets how many keys were written again,
+    and how many were deleted one by one."""
     require_own_namespaces(*namespaces)
     seeded: dict[str, set[str]] = {name: set() for name in namespaces}
     for name, key in keys:
@@ -172,17 +174,23 @@ async def reset_to_seeded(
         if stop.is_set():
             return
         try:
-            await _reset_namespace(client, requests, name, seeded[name], value_bytes)
+            await _reset_namespace(client, requests, name, seeded[name], value_bytes, on_changed)
         except StoppedError:
             raise ClusterError(f"stopped while {name} was put back: not all of its seeded keys may be there") from None
         progress(number, len(namespaces))
 
 
 async def _reset_namespace(
-    client: ClusterClient, requests: LeaderRequests, namespace: str, seeded_keys: set[str], value_bytes: int
+    client: ClusterClient,
+    requests: LeaderRequests,
+    namespace: str,
+    seeded_keys: set[str],
+    value_bytes: int,
+    on_changed: Callable[[int, int], None],
 ) -> None:
     async def delete(key: str) -> None:
         await requests.run_on_leader(client.delete_entry, namespace, key)
+        on_changed(0, 1)
 
     async for _ in read_attempts(client, requests, MAX_PASSES):
         missing, extra = await requests.run_on_leader(
@@ -199,6 +207,7 @@ async def _reset_namespace(
         else:
             await requests.for_each(extra, delete, client.concurrency)
         await _write(client, requests, [(namespace, key) for key in sorted(missing)], value_bytes)
+        on_changed(len(missing), 0)
     raise ClusterError(f"the namespace {namespace} does not stay as it was seeded: something still writes to it")
 
 

@@ -124,7 +124,7 @@ async def test_the_load_that_warms_new_nodes_counts_too(monkeypatch):
     monkeypatch.setattr(warming, "WARMING_REQUESTS", 120)
     with scraping() as scraper:
         async with NewNodes() as cluster:
-            monkeypatch.setattr(SimulatedConnection, "local_start", lambda connection, nodes: cluster.started_at)
+            monkeypatch.setattr(SimulatedConnection, "local_processes", cluster.local_processes)
             ended = await run_command("--scenario read-1u --duration 1", cluster)
     assert scraper.last.total("load_requests_total") == 120 + ended.result.outcome.requests
 

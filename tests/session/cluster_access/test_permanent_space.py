@@ -6,8 +6,9 @@ import pytest
 
 from confman_tui.measurement.plan import RunPlan
 from confman_tui.session.cluster_access.permanent_space import PermanentSpace
+from confman_tui.session.running.planning import max_writes
 from confman_tui.settings.payload_kinds import PayloadKind
-from confman_tui.settings.scenarios import Target
+from confman_tui.settings.scenarios import CATALOGUE, Target
 from confman_tui.settings.workload import OperationKind, Workload
 from confman_tui.systems import CONFMAN, ETCD
 
@@ -45,6 +46,36 @@ def plan(size, kind=PayloadKind.RANDOM, mix=None):
 )
 def test_ten_writes(facts, run, stays):
     assert PermanentSpace(facts, print).bytes_of_writes(run, 10) == stays
+
+
+@pytest.mark.parametrize(
+    ("run", "values"),
+    [
+        (plan(1000), 10),
+        (plan(1000, PayloadKind.SAME), 10),
+        (plan(1000, mix={OperationKind.OVERWRITE: 1.0, OperationKind.GET: 9.0}), 20),
+        (plan(1000, mix={OperationKind.OVERWRITE: 1.0, OperationKind.DELETE: 1.0}), 15),
+    ],
+)
+def test_an_audit_trail_keeps_the_old_and_new_values_of_ten_writes(run, values):
+    space = PermanentSpace(CONFMAN.facts, print, lambda: True)
+    assert space.bytes_of_writes(run, 10) == 10 * 100 + values * 1000
+    assert space.bytes_of_writes(run, 10, with_trail=False) == 0
+
+
+@pytest.mark.parametrize(("payload_bytes", "warnings"), [(1024, 0), (3 * 1024, 1)])
+def test_the_default_suite_leaves_too_little_in_an_audit_trail_for_a_warning(payload_bytes, warnings):
+    said = []
+    space = PermanentSpace(CONFMAN.facts, lambda text, level: said.append(text), lambda: True)
+    stays = space.bytes_of_values(100, {payload_bytes: 1.0})
+    for scenario in (scenario for scenario in CATALOGUE if scenario.in_suite):
+        run = replace(
+            plan(payload_bytes), workload=scenario.workload, users=scenario.users, duration_s=scenario.duration_s
+        )
+        stays += space.bytes_of_writes(run, max_writes(run, 0.0))
+    space.warn(stays, avoidable=True)
+    assert len(said) == warnings
+    assert "--payload-kind" not in "".join(said)
 
 
 @pytest.mark.parametrize(("own_cluster", "notices"), [(True, 2), (False, 0)])

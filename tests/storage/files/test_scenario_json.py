@@ -36,7 +36,7 @@ _KEYS = {
     "": (
         "name scenario users duration_s entries_before requests failures failures_by_cause rps p50_us p95_us "
         "p99_us p999_us max_us elections verification files tier payload_bytes reads_ok writes_ok read_rps write_rps "
-        "operations named_requests workload protocol node_timings snapshots read_role warmth "
+        "operations named_requests workload protocol node_timings snapshots read_role warmth audit_trail "
         "p90_us p9999_us per_node reads by_node by_member redirected redirect_p50_us redirect_max_us rate rate_changes "
         "uncorrected not_started schedule_lag_s error_texts start end stopped_early invalid note trend opening "
         "request_timeout_s fsync warmup_s repeats repeated comparison generator_bound generator watch version cluster "

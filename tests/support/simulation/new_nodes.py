@@ -1,8 +1,10 @@
 """A user's own Confman whose nodes are slow until they have served some requests, and show their commits."""
 
 import asyncio
+import json
 from collections import Counter
 
+from confman_tui.faults.local_nodes import LocalNodeProcess
 from confman_tui.systems.builtin.confman_metrics import COMMITS, DEMO_TARGET_INFO
 from tests.support.lying_servers import Whole
 from tests.support.simulation.loop import simulated_now
@@ -24,6 +26,7 @@ class NewNodes(Whole):
         self.warming = Counter()
         """The warm-up's requests by (method, node), each at the node that has served it."""
         self.warming_keys = set()
+        self.warming_value_sizes = set()
         self.warming_status = None
         """If set, what the warm-up's requests get."""
         self._served = 0
@@ -34,6 +37,12 @@ class NewNodes(Whole):
         self.commits[number] = 0.0
         self.started_at = simulated_now()
         self._served = 0
+
+    def local_processes(self, nodes):
+        """Stand for `ClusterConnection.local_processes`. Without `started_at`, the nodes are elsewhere."""
+        if self.started_at is None:
+            return {}
+        return {node: LocalNodeProcess(f"{self.urls.index(node)}-{self.started_at}", self.started_at) for node in nodes}
 
     def _metrics(self, node):
         commits = self.commits[self.nodes.index(node)]
@@ -54,6 +63,8 @@ class NewNodes(Whole):
             return response
         if method == "PUT" and "/config/" in path and "bench-probe" not in path:
             self.commits = [None if count is None else count + self._commits_per_write for count in self.commits]
+        if method == "PUT" and WARMING_NAMESPACE + "/config/" in path:
+            self.warming_value_sizes.add(len(json.loads(body)["value"]))
         if is_warming:
             self.warming[method, self.nodes.index(node)] += 1
             self.warming_keys.add(path)
