@@ -38,7 +38,7 @@ class ClusterProgress:
         self._reports[poll.node].progress.record_poll(poll, is_late=poll.sent > self._start_ends_at)
 
     def awaits_applying(self, view: ClusterView) -> bool:
-        """Return whether a ready member has returned, and has not been seen to apply a write since."""
+        """Return whether a ready member has not been seen to apply a write since its return, or ever."""
         members = (self._reports[url].progress for url in view.ready if url in self._reports)
         return any(member.awaits_applying(view.leader_since or -inf, view.at) for member in members)
 

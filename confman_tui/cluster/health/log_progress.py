@@ -127,11 +127,13 @@ class LogProgress:
         self._is_stalled = False
 
     def awaits_applying(self, leader_since: float, now: float) -> bool:
-        """Return whether the member has returned, and writes are needed to see whether it applies them. A stalled
-        member needs none: it has entries to apply already."""
-        if self._returned_at is None or self._is_stalled:
+        """Return whether writes are needed to see whether the member applies them: it has returned, or has stood still
+        ever since it was first read. A stalled member needs none, since it has entries to apply already."""
+        has_never_moved = not self.has_moved and self._unchanged_since < self._read_at
+        if self._is_stalled or (self._returned_at is None and not has_never_moved):
             return False
-        return now - max(self._returned_at, leader_since) < _DECIDED_WITHIN_S
+        in_doubt_since = self._unchanged_since if self._returned_at is None else self._returned_at
+        return now - max(in_doubt_since, leader_since) < _DECIDED_WITHIN_S
 
     def assess(self, leader: LeadersLog, now: float) -> Progress:
         """Return the member's progress as of its latest reading."""

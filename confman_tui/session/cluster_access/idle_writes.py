@@ -2,11 +2,12 @@
 
 Between runs, the probe writes once a second and the tier's claim is renewed every 5 s. With the trail on, both *rest*
 instead: the claim is only read, and the probe writes only after a sign of trouble (`PollingMode.needs_write`), or while
-a node that has returned has not been seen to apply a write.
+a node has not been seen to apply a write since its return, or ever.
 """
 
 import asyncio
 from collections.abc import Callable
+from math import inf
 
 from confman_tui.cluster.states import ClusterView
 from confman_tui.core.event_loop import start_task
@@ -14,6 +15,7 @@ from confman_tui.observer.messages import IdleCheck
 from confman_tui.session.cluster_access.audit_trail import AuditTrail
 from confman_tui.session.cluster_access.tier_claim import TierClaim
 from confman_tui.session.monitors.cluster_monitor import Monitor
+from confman_tui.session.monitors.health_monitor import COUNTERS_INTERVAL_S
 
 
 class IdleWrites:
@@ -28,12 +30,15 @@ class IdleWrites:
         self._claim = claim
         self._monitor = monitor
         self._is_idle = False
+        self._scraped_at = -inf
         self._stop_asking = asyncio.Event()
         self._asking: asyncio.Task[None] | None = None
 
     def begin(self) -> None:
         self._is_idle = True
         self.on_view(self._monitor.view)
+        if self.are_resting:
+            self._monitor.observer.scrape_all()  # to see now whether each node has applied the writes so far
 
     async def end(self) -> None:
         """Let the probe write as usual. The claim is renewed again from `TierClaim.resume` on."""
@@ -56,10 +61,16 @@ class IdleWrites:
         if self.are_resting != bool(self._trail.is_on):
             self.are_resting = not self.are_resting
             self.on_trail_switched()
-        if self.are_resting:
-            self._claim.rest()
-        needs_writes = not self.are_resting or self._monitor.health.tracker.progress.awaits_applying(view)
-        self._monitor.observer.set_idle_check(IdleCheck.REGULAR if needs_writes else IdleCheck.AFTER_TROUBLE)
+        observer = self._monitor.observer
+        if not self.are_resting:
+            observer.set_idle_check(IdleCheck.REGULAR)
+            return
+        self._claim.rest()
+        awaits_applying = self._monitor.health.tracker.progress.awaits_applying(view)
+        observer.set_idle_check(IdleCheck.REGULAR if awaits_applying else IdleCheck.AFTER_TROUBLE)
+        if awaits_applying and view.at - self._scraped_at >= COUNTERS_INTERVAL_S:
+            self._scraped_at = view.at
+            observer.scrape_all()  # the sooner the counters show it, the fewer writes it takes
 
     def _is_time_to_ask_again(self, view: ClusterView) -> bool:
         """Return whether nodes were started, perhaps with another setting, and nothing stands against a write."""

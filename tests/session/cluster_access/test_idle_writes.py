@@ -35,7 +35,7 @@ async def cluster(simulation):
 @asynccontextmanager
 async def idle_dashboard(cluster, flags="--count 3"):
     async with open_session(flags, cluster, interactive=True) as (session, recorded):
-        await asyncio.sleep(2)
+        await asyncio.sleep(4)
         yield session, recorded
 
 
@@ -57,10 +57,11 @@ def take_tier(cluster):
     cluster.store("bench-small-000", "key-theirs", "value")
 
 
-async def test_it_writes_once_and_then_nothing_before_and_after_a_run(cluster):
+async def test_it_writes_at_the_start_and_then_nothing_before_and_after_a_run(cluster):
     async with idle_dashboard(cluster) as (session, recorded):
         assert await writes_within(12, cluster) == 0
-        assert cluster.events_in(PROBE_NAMESPACE) == 1
+        # More than one write is needed only if the counters were first read after the seeding.
+        assert 1 <= cluster.events_in(PROBE_NAMESPACE) <= 3
         assert recorded.of(ConfigurationChanged)[-1].is_idle_check_resting
         with pytest.raises(LeaseHeldError):
             await session.cluster.dataset.claim.acquire_lease("small")
@@ -124,6 +125,13 @@ async def test_it_writes_until_a_returned_node_is_seen_to_apply_or_to_be_stuck(c
         await asyncio.sleep(decided_s - 10)
         assert await writes_within(6, cluster) == 0
         assert problems_of(session) == problems
+
+
+async def test_a_follower_that_was_stuck_before_the_start_is_found(cluster):
+    cluster.stuck = {2}
+    async with idle_dashboard(cluster) as (session, recorded):
+        await recorded.until(lambda: problems_of(session) == [Problem.MEMBER_STALLED])
+        assert await writes_within(6, cluster) <= 1
 
 
 async def test_a_node_that_returns_with_the_trail_on_is_noticed_without_a_run(cluster):
