@@ -129,7 +129,7 @@ class LogProgress:
     def awaits_applying(self, leader_since: float, now: float) -> bool:
         """Return whether writes are needed to see whether the member applies them: it has returned, or has stood still
         ever since it was first read. A stalled member needs none, since it has entries to apply already."""
-        has_never_moved = not self.has_moved and self._unchanged_since < self._read_at
+        has_never_moved = self._position is not None and not self.has_moved
         if self._is_stalled or (self._returned_at is None and not has_never_moved):
             return False
         in_doubt_since = self._unchanged_since if self._returned_at is None else self._returned_at

@@ -37,8 +37,6 @@ class IdleWrites:
     def begin(self) -> None:
         self._is_idle = True
         self.on_view(self._monitor.view)
-        if self.are_resting:
-            self._monitor.observer.scrape_all()  # to see now whether each node has applied the writes so far
 
     async def end(self) -> None:
         """Let the probe write as usual. The claim is renewed again from `TierClaim.resume` on."""
