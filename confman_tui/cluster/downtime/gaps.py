@@ -147,7 +147,10 @@ class _GapAnalysis:
     def _gap_start(self, idle_since: float, first_attempt: float) -> GapStart:
         if idle_since == -inf:  # these are the very first writes
             return GapStart(first_attempt, first_attempt)
-        if first_attempt - self._previous_ack <= self._longest_normal_gap_s:
+        is_soon_after_ack = first_attempt - self._previous_ack <= self._longest_normal_gap_s
+        is_first_gap = idle_since == self._previous_ack
+        # If no poll has seen the leader since, that acknowledgement is the last sign of it, as it is under load.
+        if is_soon_after_ack or (is_first_gap and self._evidence.was_leader_lost_unseen(idle_since, first_attempt)):
             return start_under_load(self._evidence, self._previous_ack, first_attempt, self._usual)
         return start_after_idle_time(self._evidence, idle_since, first_attempt, self._usual)
 

@@ -154,6 +154,16 @@ class ServiceEvidence:
         still claims to lead is ignored: it may have been cut off from the others."""
         return max(self._last_polls_of_lost_leaders(since, until), default=None)
 
+    def was_leader_lost_unseen(self, since: float, until: float) -> bool:
+        """Return whether a node led at its last poll before this period, but no node did at any poll in it."""
+        if self._leaders_between(since, until):
+            return False
+        for polls in self._polls.values():
+            around = _polls_between(polls, since, until, before=1)
+            if len(around) > 1 and around[0][1]:
+                return True
+        return False
+
     def _last_polls_of_lost_leaders(self, since: float, until: float) -> Iterator[float]:
         for polls in self._polls.values():
             for (at, leads), (_, still_leads) in pairwise(_polls_between(polls, since, until, after=1)):

@@ -7,7 +7,6 @@ from contextlib import closing, contextmanager
 from typing import TYPE_CHECKING, Any, override
 
 from confman_tui.feature import Feature
-from confman_tui.settings.command_table import BENCH
 
 if TYPE_CHECKING:
     from pathlib import Path
@@ -78,4 +77,4 @@ class AbFeature(Feature):
 
 
 def _is_of_dashboard(settings: Settings) -> bool:
-    return settings.command == BENCH and not (settings.headless or settings.results_only)
+    return settings.traits.offers_every_run and not (settings.headless or settings.results_only)

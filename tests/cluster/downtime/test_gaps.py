@@ -338,6 +338,25 @@ def test_an_outage_of_an_idle_cluster_counts_though_it_is_probed_once_a_second()
     assert 1.7 < window.seconds < 1.9
 
 
+@pytest.mark.parametrize("lost_s", [19.01, 19.2, 19.49, 19.6])
+def test_an_idle_cluster_may_lose_its_leader_between_a_write_and_the_next_poll(lost_s):
+    stream = WriteStream()
+    noticed_s = 19.5 if lost_s < 19.5 else 20.0
+    idle = [Write(EPOCH + second, EPOCH + second + 0.005) for second in range(20)]
+    for write in (*idle, *failing(EPOCH + noticed_s, EPOCH + 22, 0.05), *steady(EPOCH + 22, EPOCH + 24, 0.05)):
+        stream.started(write.start)
+        if write.ack is None:
+            stream.failed(write.start, write.start, "b")
+        else:
+            acknowledge(stream, write.ack, write.start, None, "b")
+    for half in range(48):
+        at = half / 2 - 0.001
+        stream.evidence.record_poll(EPOCH + at, EPOCH + at, "a", leads=at < lost_s)
+        stream.evidence.record_poll(EPOCH + at, EPOCH + at, "b", leads=at > 21.9)
+    (window,) = stream.drain(EPOCH + 30).closed
+    assert window.seconds == pytest.approx(22 - lost_s, abs=window.uncertainty_s)
+
+
 def test_a_long_outage_does_not_make_the_next_one_usual():
     writes = [
         *steady(EPOCH, EPOCH + 5, 0.1),
