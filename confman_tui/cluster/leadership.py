@@ -20,6 +20,7 @@ leads. If B then names C in term 5, that term is proven: A becomes a stale leade
 """
 
 from collections.abc import Iterable
+from math import inf
 from typing import NamedTuple
 
 from confman_tui.clients.node_names import NodeAliases
@@ -251,15 +252,16 @@ class LeaderTracker:
         return len(in_lower_term) == len(members) or poll.sent - self._lower_terms_since >= _TERM_RESET_AFTER_S
 
     def _forget_terms(self) -> None:
-        """Start counting terms anew. The term of a node that is still in the old cluster's term becomes void."""
-        old_proven_term = self.proven_term
+        """Start counting terms anew. The term of a node that is still in the old cluster's term becomes void, unless all
+        nodes were down: a new process is not left over from the old cluster, and a new cluster may reach that term."""
+        void_from_term = inf if self._all_were_down else self.proven_term
         self._all_were_down = False
         self._lower_terms_since = None
         self.proven_term = NO_TERM
         self.term = None
         for node in self.nodes.values():
             node.led_term = None
-            if node.term >= old_proven_term:
+            if node.term >= void_from_term:
                 node.void_term = node.term
                 node.known_term = 0
             else:

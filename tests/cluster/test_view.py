@@ -6,6 +6,7 @@ import pytest
 
 from confman_tui.clients.poll_kind import PollKind
 from confman_tui.clients.redirects import target_of
+from confman_tui.cluster.polling_mode import all_follow_leader
 from confman_tui.cluster.states import FactKind, NodeState
 from confman_tui.cluster.view import ViewMachine
 from tests.support.timelines import NODES, A, B, C, answer, failure, rows_of
@@ -378,6 +379,17 @@ def test_a_cluster_that_was_down_as_a_whole_may_start_again_at_a_lower_term(sett
     assert FactKind.TERM_ADVANCED not in kinds(facts)
     view = settled.view(0)
     assert (view.leader, view.term) == (C, 1)
+
+
+@pytest.mark.parametrize("nodes", [NODES[:1], NODES])
+@pytest.mark.parametrize("term", [3, 4])
+def test_a_cluster_that_was_down_as_a_whole_may_first_respond_in_its_old_term_or_a_later_one(nodes, term):
+    machine = ViewMachine(nodes)
+    feed(machine, *round_of(10.0, A, 3)[: len(nodes)], *(failure(node, 11.0, PollKind.REFUSED) for node in nodes))
+    feed(machine, *round_of(12.0, A, term)[: len(nodes)], *round_of(12.1, A, term)[: len(nodes)])
+    view = machine.view(0)
+    assert (view.leader, view.term, machine.agreed_leader) == (A, term, A)
+    assert all_follow_leader(view), "or polling and the probe would stay fast"
 
 
 def test_terms_after_a_reset_are_not_compared_with_earlier_terms(settled):

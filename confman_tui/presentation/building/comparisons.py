@@ -80,13 +80,14 @@ def comparison_page(
 
 
 def intro_lines(comparisons: Sequence[RunComparison], experiment_key: str = "", offer: str = "") -> tuple[str, ...]:
-    """Return what follows the answer: what differed, the leading notes and, without a verdict, how large a change the
-    runs could show. ``experiment_key`` is the key that starts ``ab``, where there is one. An ``offer`` of an
+    """Return what follows the answer: what differed, the leading notes and, if no change is clear, how large one
+    the runs could show. ``experiment_key`` is the key that starts ``ab``, where there is one. An ``offer`` of an
     experiment on these very builds is the last line, in place of the general advice."""
     code = code_text(comparisons)
-    is_in_answer = code == SAME_BUILD and answer_kind(comparisons) is KindOfAnswer.CHANGE_WITHOUT_CAUSE
+    kind = answer_kind(comparisons)
+    is_in_answer = code == SAME_BUILD and kind is KindOfAnswer.CHANGE_WITHOUT_CAUSE
     lines = ["" if is_in_answer else code, comparison_notes.differences_text(comparisons)]
-    sensitivity = "" if _has_verdict(comparisons) else sensitivity_text(comparisons)
+    sensitivity = "" if _has_verdict(comparisons) or kind is KindOfAnswer.UNJUDGED else sensitivity_text(comparisons)
     lines += comparison_notes.leading_notes(comparisons)
     if offer:
         lines += [sensitivity, offer]
