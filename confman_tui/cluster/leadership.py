@@ -252,8 +252,8 @@ class LeaderTracker:
         return len(in_lower_term) == len(members) or poll.sent - self._lower_terms_since >= _TERM_RESET_AFTER_S
 
     def _forget_terms(self) -> None:
-        """Start counting terms anew. The term of a node that is still in the old cluster's term becomes void, unless all
-        nodes were down: a new process is not left over from the old cluster, and a new cluster may reach that term."""
+        """Start counting terms anew. The term of a node that is still in the old cluster's term becomes void, unless
+        all nodes were down: a new process is no leftover of the old cluster, and a new cluster may reach that term."""
         void_from_term = inf if self._all_were_down else self.proven_term
         self._all_were_down = False
         self._lower_terms_since = None
