@@ -89,12 +89,15 @@ def _compare_newest(store: RunStore, *, anyway: bool) -> tuple[Sequence[RunCompa
         if run.manifest.parent or not (kind.has_own_load or kind.has_steps):
             continue
         own = with_its_group(run, saved)
+        name = run.manifest.suite or run.id
         if any(is_in_progress(member.manifest) for member in own):
+            if run.id == own[-1].id:
+                _print_error(f"{name} is in progress, and is passed over")
             continue
         try:
             compared = compare_with_baseline(own, saved, anyway=anyway)
         except NoBaselineError as error:
-            raise UsageError(f"the newest is {run.manifest.suite or run.id}. {error} {_USAGE}") from error
+            raise UsageError(f"the newest is {name}. {error} {_USAGE}") from error
         return compared.comparisons, compared.problems
     raise UsageError(f"no run that has ended is saved in {store.output_dir}; {_USAGE}")
 

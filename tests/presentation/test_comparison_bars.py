@@ -58,6 +58,7 @@ def test_a_tested_bar_leaves_its_band_only_with_a_verdict(tmp_path, slower):
     old = [keep(tmp_path, f"old-{seed}", result_of_seed(seed), started=in_turn(seed)) for seed in range(4)]
     new = [keep(tmp_path, f"new-{n}", result_of_seed(n, slower=slower), started=in_turn(n + 10)) for n in range(4)]
     (bar,) = overview_bars([compare_runs(old, new)]).bars
+    assert overview_bars([compare_runs(old, new)]).axis.reach == 3, "however small the change"
     low, high = bar.band
     assert (low - 1e-9 <= bar.speedup <= high + 1e-9) == (bar.tone == "plain") == (abs(slower - 1) < 0.1)
 

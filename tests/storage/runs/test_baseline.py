@@ -1,6 +1,7 @@
 """Every way to compare chooses the same baseline, and not one that failed by its requests or a check."""
 
 import json
+import os
 from dataclasses import replace
 
 import pytest
@@ -170,3 +171,11 @@ def test_a_run_of_a_suite_has_the_suites_baseline_also_by_itself(tmp_path):
     keep_run(tmp_path, "new", 6, suite="new-suite", suite_entries_before=100)
     compared = load_comparison_with_previous(RunStore(tmp_path), "new", with_its_suite=False)
     assert (compared.comparison.old.ids, [run.id for run in compared.chosen]) == (("first-0",), ["first-0", "new"])
+
+
+def test_a_bare_compare_says_that_it_passes_over_a_suite_in_progress(tmp_path, capsys):
+    keep_suites(tmp_path, PASSED, PASSED)
+    keep_run(tmp_path, "ended", 8, suite="newest")
+    keep_run(tmp_path, "running", 9, suite="newest", complete=False, writer_pid=os.getpid())
+    assert main(["compare", "--output-dir", str(tmp_path)]) == 0
+    assert capsys.readouterr().err == "confman-tui: newest is in progress, and is passed over\n"
