@@ -317,6 +317,9 @@ def _manifests_in(parent: Path, problems: list[str]) -> tuple[list[Manifest], di
             manifests.append(read_manifest_with_verdict(folder))
         except ResultsError as error:
             names = _file_names(folder)  # none in a folder that another program is just creating or removing
+            was_missing = isinstance(error.__cause__, FileNotFoundError)
+            if was_missing and os.path.isfile(folder / MANIFEST_NAME):  # noqa: PTH113 (never raises)
+                continue  # that program has written it since, so the run began after this listing
             if names is None or MANIFEST_NAME in names:
                 damaged[folder.name] = str(error)
             elif names:

@@ -15,6 +15,7 @@ from confman_tui.core.errors import ResultsError, UsageError
 from confman_tui.core.machine.processes import identity_of
 from confman_tui.core.paths import MANIFEST_NAME, RUNS_FOLDER
 from confman_tui.results.run_kind import RunKind
+from confman_tui.storage.runs import run_store
 from confman_tui.storage.runs.run_folder import RunFolder
 from confman_tui.storage.runs.run_store import RunStore
 from tests.support import result_samples
@@ -202,6 +203,23 @@ def test_two_programs_and_their_threads_on_one_folder(tmp_path):
     assert not failures, failures
     assert other.exitcode == 0
     assert len(RunStore(tmp_path).runs()) == 15
+
+
+def test_a_run_that_begins_during_a_listing_is_not_called_damaged(tmp_path, monkeypatch):
+    kept(tmp_path)
+    (manifest,) = tmp_path.glob("runs/*/run.json")
+    not_yet = manifest.rename(tmp_path / "not-yet")
+    read = run_store.read_manifest_with_verdict
+
+    def read_just_before_it_is_written(folder):
+        try:
+            return read(folder)
+        finally:
+            not_yet.rename(manifest)
+
+    monkeypatch.setattr(run_store, "read_manifest_with_verdict", read_just_before_it_is_written)
+    store = RunStore(tmp_path)
+    assert (store.runs(), store.problems) == ((), ())
 
 
 _READ_ONLY = """
